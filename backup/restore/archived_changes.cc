@@ -1,13 +1,12 @@
 // See archived_changes.h.
 #include "backup/restore/archived_changes.h"
 
-#include <fcntl.h>
-
 #include <utility>
 
 #include "backup/restore/replay.h"
 #include "backup/restore/rival_log.h"
 #include "common/base/status.h"
+#include "common/file/scratch.h"
 #include "common/run/clock.h"
 
 namespace sextant::backup {
@@ -108,7 +107,7 @@ absl::Status TellArchivedChanges(Archive* archive, const std::string& folder,
   }
   RETURN_IF_ERROR(archive->CheckCurrent());
   ASSIGN_OR_RETURN(const std::vector<Route> routes, RoutesTo(archive->catalog(), start));
-  ASSIGN_OR_RETURN(const file::File scratch, file::File::Open(folder, O_TMPFILE | O_RDWR));
+  ASSIGN_OR_RETURN(const file::File scratch, file::OpenScratch(folder));
   const std::optional<uint64_t> position = teller.position();
   absl::Status status;
   for (const Route& route : routes) {

@@ -2,18 +2,15 @@
 #include "bench/generators/disk_floor.h"
 
 #include <mntent.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstdlib>
 #include <filesystem>
 #include <mutex>
 
-#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/file/file.h"
+#include "common/file/scratch.h"
 #include "common/quorum/quorum.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
@@ -57,17 +54,10 @@ class DiskQuorum {
  private:
   // The file is filled first, as a storage node's journal is, so that a sync changes no metadata.
   absl::Status Serve(size_t member, const std::string& folder, const std::string& record) {
-    std::string path = folder + "/floor-XXXXXX";
-    const int fd = mkstemp(path.data());
-    if (fd < 0) return file::Error("create a file in", folder, errno);
-    unlink(path.c_str());
-    const absl::Cleanup close_file = [fd] { close(fd); };
+    ASSIGN_OR_RETURN(const file::File file, file::OpenScratch(folder));
     const auto write = [&](const std::string& bytes, size_t at) {
-      errno = ENOSPC;  // a short write sets none
-      const bool is_durable =
-          pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(at)) == std::ssize(bytes) &&
-          fdatasync(fd) == 0;
-      return is_durable ? absl::OkStatus() : file::Error("write to", folder, errno);
+      RETURN_IF_ERROR(file.WriteAt(at, bytes));
+      return file.Sync();
     };
     RETURN_IF_ERROR(write(std::string(kFloorFileBytes, '\0'), 0));
     std::unique_lock lock(mutex_);

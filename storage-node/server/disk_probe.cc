@@ -1,10 +1,8 @@
 // See disk_probe.h.
 #include "storage-node/server/disk_probe.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "common/base/status.h"
+#include "common/file/scratch.h"
 #include "common/run/watchdog.h"
 
 namespace sextant::storage {
@@ -15,7 +13,7 @@ constexpr size_t kDiskProbeBytes = 4096;
 
 }  // namespace
 
-DiskProbe::DiskProbe(const std::string& directory) : path_(directory + "/PROBE") {
+DiskProbe::DiskProbe(const std::string& directory) : directory_(directory) {
   task_.Start("disk-probe", [this] {
     SyncBlock().IgnoreError();  // a disk that answers does not hang, and the store handles errors
     return kDiskProbeInterval;
@@ -25,8 +23,7 @@ DiskProbe::DiskProbe(const std::string& directory) : path_(directory + "/PROBE")
 absl::Status DiskProbe::SyncBlock() {
   const run::Watched watched(run::Task::kDisk);
   if (!file_.is_open()) {
-    ASSIGN_OR_RETURN(file_, file::File::Open(path_, O_WRONLY | O_CREAT));
-    unlink(path_.c_str());
+    ASSIGN_OR_RETURN(file_, file::OpenScratch(directory_));
   }
   RETURN_IF_ERROR(file_.WriteAt(0, std::string(kDiskProbeBytes, 'p')));
   return file_.Sync();

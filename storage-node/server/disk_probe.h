@@ -17,7 +17,7 @@ class DiskProbe {
  private:
   absl::Status SyncBlock();
 
-  const std::string path_;
+  const std::string directory_;
   file::File file_;
   run::PeriodicTask task_;  // last: it uses the others
 };

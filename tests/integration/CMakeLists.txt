@@ -112,7 +112,9 @@ endforeach()
 sextant_python_test(local_cluster USES load LABELS integration SCRIPT local_cluster_test.py)
 
 # Servers with a hung disk or a stopped thread.
-sextant_python_test(watchdog USES cluster LABELS integration SCRIPT watchdog_test.py)
+add_library(sextant_hung_sync MODULE hung_sync.c)
+sextant_python_test(watchdog USES cluster LABELS integration
+                    SCRIPT watchdog_test.py $<TARGET_FILE:sextant_hung_sync>)
 
 # Several databases on the same storage nodes.
 sextant_python_test(databases.Clients USES cluster LABELS integration SCRIPT databases_test.py Clients -v)

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Servers with a hung disk or a stopped thread say so and exit. A paused server does neither.
 
-    watchdog_test.py BIN      the folder of the programs
+    watchdog_test.py BIN LIBRARY      the folder of the programs, and hung_sync.c as a library
 """
 
 import ctypes
 import json
 import os
 import re
+import sys
 import unittest
 import urllib.error
 import urllib.request
@@ -17,6 +18,7 @@ from typing import Any
 from harness import BIN, DEADLINE_SECONDS, NO_FAILOVER, SMALL, ClusterTest, attempt, poll
 
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH, WAIT_FOR_THREADS = 0x4206, 0x4207, 17, 0x40000000
+HUNG_SYNC_LIBRARY = sys.argv.pop(1)
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -67,8 +69,7 @@ class WatchdogTest(ClusterTest):
         self.sextant("cluster", "up", *SMALL)
         self.sextant("cluster", "pause", "az2-a")
         self.sextant("cluster", "kill", "az1-a")
-        os.mkfifo(self.folder / "az1-a" / "PROBE")  # opening it blocks, as a write to a hung disk does
-        self.sextant("cluster", "start", "az1-a")
+        self.sextant("cluster", "start", "az1-a", LD_PRELOAD=HUNG_SYNC_LIBRARY)
         disk, hung = "disk ./az1-a", self.node("az1-a")
         self.until(lambda: disk in self.shown("az1-a")["stuck"], True)
         alert = re.compile(f"^alert .*az1-a is stuck: {disk}")
@@ -76,7 +77,7 @@ class WatchdogTest(ClusterTest):
         self.assertIn(f'sextant_stuck_parts{{part="{disk}"}} 1', get(f"http://{hung['metrics']}/metrics")[1])
         self.until(lambda: f"is stuck: {disk}" in ping(hung["listen"]), True)
         self.until(lambda: self.shown("az1-a")["process"], "stopped")
-        self.assertRegex(self.log("az1-a"), r"thread=disk-probe id=\d+ stack=.*File::Open")
+        self.assertRegex(self.log("az1-a"), r"thread=disk-probe id=\d+ stack=.*File::Sync")
 
         self.sextant("cluster", "resume", "az2-a")  # it was paused for longer than the other was stuck
         self.until(lambda: [segment["state"] for segment in self.shown("az2-a")["segments"][:1]], ["streaming"])
