@@ -9,6 +9,7 @@
 
 #include "common/auth/authorization.h"
 #include "common/auth/user_table.h"
+#include "common/run/await.h"
 #include "compute-node/service/sql_service.h"
 #include "tests/support/await.h"
 #include "tests/support/sql/memory_volume.h"
@@ -107,6 +108,21 @@ TEST_F(DatabaseUsersTest, FromTheFirstUserOnEverybodyLogsIn) {
   EXPECT_THAT(Ask("any:thing", "SELECT a FROM t"), HasSubstr("wrong user or password"));
   EXPECT_EQ(Ask("ada:ada-secret", "SELECT a FROM t"), "one");
   EXPECT_EQ(Ask("ada-secret", "SELECT a FROM t"), "one") << "as a token";
+}
+
+// A reader or another region gets the commit from the log, and no session of its own announces it.
+TEST_F(DatabaseUsersTest, TheFirstUserCountsAsSoonAsTheNodeHasThatCommit) {
+  EXPECT_EQ(Ask("", "CREATE TABLE t(a)"), "done");
+  const auto added = run::Await<sql::Response>([&](const auto& done) {
+    executor_.Batch(
+        {.statements = {{.sql = auth::kMakeUserTable},
+                        {.sql = "INSERT INTO _sextant_user VALUES('ada', 'admin', '', '')"},
+                        {.sql = "INSERT INTO t VALUES('secret')"}},
+         .manages_users = true},
+        done, "test");
+  });
+  ASSERT_FALSE(added.error.has_value()) << added.error->message;
+  EXPECT_THAT(Ask("", "SELECT a FROM t"), HasSubstr("requires a login"));
 }
 
 TEST_F(DatabaseUsersTest, TheCommitsOfAnotherEngineNeedNoQuery) {

@@ -168,13 +168,15 @@ absl::Status ClientSession::CheckLogin() const {
   return absl::UnauthenticatedError(Text("the user ", user(), " was removed"));
 }
 
-// The rows may be of a commit that follows the revocation of their user.
+// The rows may be of a commit that follows the revocation of their user, or the creation of the
+// first one. A client without a login has no rights to lose, so only its admission is checked.
 void ClientSession::Forward(Response response, const std::shared_ptr<ResponseSink>& sink,
                             std::function<void(bool)> sent) {
   const bool has_rows = std::ranges::any_of(response.results, [](const StatementResult& result) {
     return !result.columns.empty() || !result.rows.empty();
   });
-  if (!has_rows || user().empty() || was_managing_users_ || withheld_.has_value()) {
+  if (!has_rows || was_managing_users_ || withheld_.has_value() ||
+      (user().empty() && std::exchange(has_shown_rows_, true))) {
     return Deliver(std::move(response), sink, std::move(sent));
   }
   if (registry_.AreUsersCurrent()) {

@@ -130,6 +130,7 @@ class ClientSession : public std::enable_shared_from_this<ClientSession> {
   // Used by the running request alone.
   bool has_managed_users_ = false;   // in the current transaction
   bool was_managing_users_ = false;  // when the request began; such a transaction may finish
+  bool has_shown_rows_ = false;
   size_t results_sent_ = 0;
   std::optional<Error> withheld_;  // takes the place of all further results
   std::string suspended_user_;     // until that transaction ends; empty: none
