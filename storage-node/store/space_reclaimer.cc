@@ -1,4 +1,21 @@
 // See space_reclaimer.h.
+//
+// One rule decides whether a table is worth a rewrite: a share of its bytes is dead (FindTables).
+// Each table carries a sample of its keys, so that share is estimated without reading the table.
+// All other state only says when and where to look, because a search costs a lookup for each
+// sampled key. The store reports drops and erasures, and a step searches the tables that they
+// touch.
+//
+// A page version that a newer one with content has replaced is dead too, but the load that
+// replaces pages also drives compactions, which drop it at no extra cost. Such a version counts
+// only if no compaction will come in time: space is short, or the database has shrunk and rests.
+//
+// Invariants:
+// - A rewrite drops only keys that stay dead after a crash. A key that cannot be judged is kept.
+// - The reports are hints in memory. After a start, the remaining work is found from the segments'
+//   states and from the tables, so a crash only postpones it.
+// - A rewrite begins only while its result fits the space for background work, and no compaction
+//   runs that could need the same space.
 #include "storage-node/store/space_reclaimer.h"
 
 #include <algorithm>
@@ -13,22 +30,23 @@
 namespace sextant::storage {
 namespace {
 
-// More drops may follow.
+// A step waits this long, so that one search covers several drops or rounds of collection.
 constexpr absl::Duration kReclaimDelay = absl::Seconds(2);
-// After so many delays without a round, no compaction is to be expected either.
+// After this many steps without a round of collection, no compaction is to be expected either.
 constexpr int kStepsToRest = 5;
-// Tables are looked at for such a share of their family, within these bounds.
+// All tables of a family are searched when this share of it may be dead, within these bounds.
 constexpr uint64_t kBytesPerReclaimedByte = 16;
 constexpr uint64_t kLeastWorthReclaiming = 1 << 20, kAlwaysWorthReclaiming = 64 << 20;
 constexpr uint64_t kLeastWorthRewriting = 256 << 10;  // of one table
-// With more room than this, collected log waits for its turn in the queue of tables, and a table of
-// pages for the rest of its erasure.
+// With more free space than this, copying less matters more than getting space back early.
 constexpr uint64_t kRoomToWait = 1ull << 30;
-// With more room than this, replaced page versions wait for RocksDB's compactions.
+// With more free space than this, replaced page versions wait for RocksDB's compactions.
 constexpr uint64_t kRoomForReplaced = 256ull << 20;
 
-// A table is rewritten if one of so many bytes is dead.
-uint64_t BytesPerDeadByte(uint64_t room) { return room < kRoomToWait ? 16 : 8; }
+// A rewrite copies at most 7 bytes for each one that it frees, or 15 while space is short.
+bool IsWorthRewriting(uint64_t dead_bytes, uint64_t table_bytes, uint64_t room) {
+  return dead_bytes >= std::max(table_bytes / (room < kRoomToWait ? 16 : 8), kLeastWorthRewriting);
+}
 
 // By segment: the first key of the log that counts.
 using LogBeginnings = std::map<SegmentId, std::string>;
@@ -94,13 +112,13 @@ SpaceReclaimer::SpaceReclaimer(Store store)
     const SegmentId id = state.segment;
     collected += BytesInTables(store_.db, store_.log, id, LogKey(id, state.first_position));
   }
-  // Nothing tells any more whether that log belonged to erased pages.
+  // After a start, nothing tells whether that log belonged to erased pages, so assume that it did.
   has_erased_ = collected >= kLeastWorthReclaiming;
   task_.Start("space-reclaimer", [this] { return Step(); });
 }
 
 void SpaceReclaimer::SegmentDropped(SegmentId segment) {
-  NoteEmptied(segment, PageNo(0), PageNo(UINT64_MAX));
+  Extend(&emptied_, segment, PageNo(0), PageNo(UINT64_MAX));
   store_.room->ReleaseLogsSoon();
   task_.WakeNow();
 }
@@ -115,33 +133,26 @@ void SpaceReclaimer::LogCollected() {
 void SpaceReclaimer::PageErased(SegmentId segment, PageNo page, const page::PageImage& zeros) {
   has_zeros_ = true;
   erased_bytes_ += zeros.bytes.size();
-  const std::lock_guard lock(mutex_);
-  Erasure& erasure = erasures_.try_emplace(segment, Erasure{page, page}).first->second;
-  erasure = {std::min(erasure.first, page), std::max(erasure.last, page),
-             erasure.bytes + zeros.bytes.size()};
+  Extend(&zeroed_, segment, page, page);
 }
 
+// The older versions of erased pages are dead only now, so an earlier search would find nothing.
 void SpaceReclaimer::VersionsReplaced(SegmentId segment, uint64_t bytes) {
   replaced_bytes_ += bytes;
   quiet_steps_ = 0;
-  // Erased pages among many that were written again wait for a compaction, as those do.
-  const uint64_t least =
-      std::max(store_.room->left() < kRoomToWait ? 0 : bytes / 2, kLeastWorthRewriting);
   std::unique_lock lock(mutex_);
-  const auto found = erasures_.find(segment);
-  const bool is_erasure = found != erasures_.end() && found->second.bytes >= least;
-  if (is_erasure) {
-    const Erasure erasure = erasures_.extract(found).mapped();
-    lock.unlock();
-    NoteEmptied(segment, erasure.first, erasure.last);
+  const auto zeroed = zeroed_.extract(segment);
+  lock.unlock();
+  if (zeroed) {
+    Extend(&emptied_, segment, zeroed.mapped().first, zeroed.mapped().second);
     is_erasing_ = true;
   }
-  if (is_erasure || store_.room->left() < kRoomForReplaced) task_.WakeNow();
+  if (zeroed || store_.room->left() < kRoomForReplaced) task_.WakeNow();
 }
 
-void SpaceReclaimer::NoteEmptied(SegmentId segment, PageNo first, PageNo last) {
+void SpaceReclaimer::Extend(Emptied* ranges, SegmentId segment, PageNo first, PageNo last) {
   const std::lock_guard lock(mutex_);
-  auto& pages = emptied_.try_emplace(segment, first, last).first->second;
+  auto& pages = ranges->try_emplace(segment, first, last).first->second;
   pages = {std::min(pages.first, first), std::max(pages.second, last)};
 }
 
@@ -149,17 +160,19 @@ void SpaceReclaimer::NoteDroppedSegments() {
   for (const SegmentState& state : store_.states()) {
     const SegmentId id = state.segment;
     if (state.is_dropped && BytesInTables(store_.db, store_.pages, id, SegmentEndKey(id)) > 0) {
-      NoteEmptied(id, PageNo(0), PageNo(UINT64_MAX));
+      Extend(&emptied_, id, PageNo(0), PageNo(UINT64_MAX));
     }
   }
 }
 
+// Steps follow each other while work remains. Otherwise the thread sleeps until the next report.
 absl::Duration SpaceReclaimer::Step() {
   if (!task_.Sleep(kReclaimDelay)) return absl::InfiniteDuration();
-  // Not even a flush is sure to fit.
+  // A rewrite of pages begins with a flush, and not even that is sure to fit now.
   if (!store_.room->CheckUpkeep(0).ok()) return absl::ZeroDuration();
   if (!std::exchange(has_begun_, true)) NoteDroppedSegments();
-  // When an erasure has ended, no later write may come to push the log of those pages out.
+  // Collected log normally goes when newer log pushes its tables out. After an erasure no write may
+  // come, so the first step in which nothing more was erased rewrites the log's tables too.
   const bool is_erasing = is_erasing_.exchange(false);
   const bool has_ended = has_erased_ && !is_erasing;
   if (has_ended) store_.room->ReleaseLogsSoon();
@@ -169,14 +182,16 @@ absl::Duration SpaceReclaimer::Step() {
   std::unique_lock lock(mutex_);
   const Emptied emptied = std::exchange(emptied_, {});
   lock.unlock();
-  // A VACUUM replaces as many pages as it erases, and the space of both must return.
+  // A VACUUM replaces as many pages as it erases, and the space of both must return. So replaced
+  // versions count once the database has shrunk noticeably, and collection has come to rest.
   const uint64_t erased = erased_bytes_;
   const bool has_shrunk = erased >= BytesWorthReclaiming(store_.db, store_.pages);
-  const bool takes_all = has_shrunk && ++quiet_steps_ > kStepsToRest;
-  const bool are_pages_done = ReclaimPages(emptied, takes_all, is_erasing);
-  if (are_pages_done && takes_all) erased_bytes_ -= erased;
+  const bool has_rested = has_shrunk && ++quiet_steps_ > kStepsToRest;
+  const bool are_pages_done = ReclaimPages(emptied, has_rested, is_erasing);
+  if (are_pages_done && has_rested) erased_bytes_ -= erased;
   if (!are_pages_done) {
-    for (const auto& [segment, pages] : emptied) NoteEmptied(segment, pages.first, pages.second);
+    for (const auto& [segment, pages] : emptied)
+      Extend(&emptied_, segment, pages.first, pages.second);
   }
   has_earlier_erasures_ &= !are_pages_done;
   const bool is_done =
@@ -184,12 +199,14 @@ absl::Duration SpaceReclaimer::Step() {
   return is_done ? absl::InfiniteDuration() : absl::ZeroDuration();
 }
 
-bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all, bool is_erasing) {
+bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool has_rested, bool is_erasing) {
   const uint64_t replaced = replaced_bytes_;
-  const bool wants_space = (takes_all || store_.room->left() < kRoomForReplaced) &&
-                           replaced >= BytesWorthReclaiming(store_.db, store_.pages);
-  const bool is_everywhere = wants_space || has_earlier_erasures_;
+  const bool counts_replaced = (has_rested || store_.room->left() < kRoomForReplaced) &&
+                               replaced >= BytesWorthReclaiming(store_.db, store_.pages);
+  // Replaced versions can be in any table, and so can the erasures of before the start.
+  const bool is_everywhere = counts_replaced || has_earlier_erasures_;
   if (emptied.empty() && postponed_.empty() && !is_everywhere) return true;
+  // The keys of a page run from its newest version to its oldest.
   std::map<std::string, std::string> first_keys;  // by the last key of each range
   for (const auto& [segment, pages] : emptied) {
     first_keys[PageKey(segment, pages.second, Lsn())] =
@@ -202,18 +219,20 @@ bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all, bool i
   const auto is_suspect = [&](const rocksdb::SstFileMetaData& file) {
     return postponed_.contains(file.name) || is_emptied(file.smallestkey, file.largestkey);
   };
-  // While there is space, only erasures make a table worth it. Compactions drop the rest for less.
+  // A sampled version is dead if zeros have replaced it, or if it is deleted, as those of a dropped
+  // segment are. The search yields to commits between its lookups.
   Shift shift(store_.scheduler);
   const SkipKeys counted = [&](const rocksdb::Slice& key) {
     shift.Yield();
     const std::optional<page::PageImage> newer = store_.replaced->FindReplacement(key);
-    return SkipKeyIf(newer.has_value() ? wants_space || page::IsBlank(newer->bytes)
+    return SkipKeyIf(newer.has_value() ? counts_replaced || page::IsBlank(newer->bytes)
                                        : IsDeleted(store_, key, rocksdb::kReadAllTier),
                      key);
   };
   std::vector<Table> tables = FindTables(store_.pages, {is_everywhere, is_suspect}, counted);
   // An erasure passes through a table in several rounds. A rewrite after each would copy the pages
-  // that the next one erases.
+  // that the next one erases. So a table waits until it is nearly all dead, or until no round has
+  // touched it for kStepsToRest steps.
   const bool may_wait = store_.room->left() >= kRoomToWait;
   std::map<std::string, int> postponed;
   std::erase_if(tables, [&](const Table& table) {
@@ -231,12 +250,14 @@ bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all, bool i
   if (!tables.empty() && !store_.db->Flush(flush, store_.pages).ok()) return false;
   bool is_done = true;
   for (const Table& table : tables) is_done &= RewritePages(table);
-  if (is_done && wants_space) replaced_bytes_ -= replaced;
+  if (is_done && counts_replaced) replaced_bytes_ -= replaced;
   if (!is_done) postponed.merge(postponed_);
   postponed_ = std::move(postponed);
   return is_done;
 }
 
+// A rewrite copies the table anyway, so it drops all replaced versions, whether they counted or
+// not.
 bool SpaceReclaimer::RewritePages(const Table& table) {
   using enum ReplacedVersions::Walk::Verdict;
   ReplacedVersions::Walk walk(store_.replaced, table.largest_key);
@@ -248,6 +269,8 @@ bool SpaceReclaimer::RewritePages(const Table& table) {
   });
 }
 
+// The log of a dropped segment always counts. Collected log counts after an erasure (`takes_all`),
+// or when it is more than a quarter of the free space on a short disk.
 bool SpaceReclaimer::ReclaimLog(bool takes_all) {
   const std::vector<SegmentState> states = store_.states();
   std::optional<LogBeginnings> beginnings = BeginningsOf(states);
@@ -283,7 +306,7 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
   store_.db->GetColumnFamilyMetaData(family, &listed);
   rocksdb::TablePropertiesCollection properties;
   if (!store_.db->GetPropertiesOfAllTables(family, &properties).ok()) return {};
-  const uint64_t bytes_per_dead_byte = BytesPerDeadByte(store_.room->left());
+  const uint64_t room = store_.room->left();
   std::vector<Table> tables;
   for (const rocksdb::LevelMetaData& level : listed.levels) {
     for (const rocksdb::SstFileMetaData& file : level.files) {
@@ -293,8 +316,7 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
       const auto found = properties.find(file.db_path + file.name);
       const std::optional<uint64_t> dead =
           found == properties.end() ? std::nullopt : EstimateSkippedBytes(*found->second, skip);
-      const uint64_t wanted = std::max(file.size / bytes_per_dead_byte, kLeastWorthRewriting);
-      if (dead.has_value() ? *dead < wanted : !is_suspect) continue;
+      if (dead.has_value() ? !IsWorthRewriting(*dead, file.size, room) : !is_suspect) continue;
       tables.push_back({{file.name, level.level},
                         file.smallestkey,
                         file.largestkey,
@@ -302,6 +324,7 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
                         dead.value_or(0)});
     }
   }
+  // On a full disk, the space that a cheap rewrite frees lets the next one fit.
   std::ranges::sort(tables, {}, [](const Table& table) { return table.bytes - table.dead_bytes; });
   return tables;
 }
@@ -310,7 +333,7 @@ bool SpaceReclaimer::Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& t
                              const SkipKeys& skip) {
   if (task_.is_stopping()) return false;
   Shift shift(store_.scheduler);
-  // The samples may miss some of what stays.
+  // The estimate of dead bytes comes from samples, so the result gets a margin.
   const uint64_t written = table.bytes - table.dead_bytes + table.bytes / 8;
   const rocksdb::Status status = RewriteTable(store_.db, family, table.name, skip, [this, written] {
     uint64_t others = 0;

@@ -1,14 +1,12 @@
-// SpaceReclaimer: gives back the space of dropped segments, collected log and erased pages.
+// SpaceReclaimer gives back the space of dropped segments, collected log and erased pages.
 // Internal to store/.
 //
-// TableDropper and LogTables delete only tables in which nothing counts any more. RocksDB starts
-// compactions by the size of what is written, and a deletion takes a few bytes. A compaction that
-// carries one down also needs space for all tables below it. So the reclaimer rewrites one table at
-// a time, in its level, without the keys that are deleted or replaced. That needs space only for
-// the rest of the table. The tombstones stay until RocksDB's own compactions reach them.
-//
-// What it is told is only in memory. So after a start it finds the remaining work from the states
-// and the tables.
+// RocksDB never changes a table file, so a key that nobody needs, a *dead* one, takes space until
+// its table is written again. RocksDB starts compactions by the size of what is written, and a
+// deletion takes a few bytes, so an idle node would keep the space for ever. A compaction also
+// needs space for all tables that it merges, which a full disk lacks. TableDropper and LogTables
+// delete only the tables that are dead as a whole. The reclaimer rewrites the others, one at a time
+// and in their level, which needs space only for the rest of that table.
 //
 // Thread-safety: any thread.
 #pragma once
@@ -19,7 +17,6 @@
 #include <map>
 #include <mutex>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,11 +58,6 @@ class SpaceReclaimer {
  private:
   // By segment: the first and the last page among which some are erased or dropped.
   using Emptied = std::map<SegmentId, std::pair<PageNo, PageNo>>;
-  // The erased pages of a segment that no search has covered yet.
-  struct Erasure {
-    PageNo first, last;
-    uint64_t bytes = 0;
-  };
   struct Table {
     TableName name;
     std::string smallest_key, largest_key;
@@ -78,22 +70,22 @@ class SpaceReclaimer {
     std::function<bool(const rocksdb::SstFileMetaData&)> is_suspect;
   };
 
-  void NoteEmptied(SegmentId segment, PageNo first, PageNo last);
+  void Extend(Emptied* ranges, SegmentId segment, PageNo first, PageNo last);
   void NoteDroppedSegments();
   absl::Duration Step();
-  // False: something has to wait, mostly for free space.
-  bool ReclaimPages(const Emptied& emptied, bool takes_all, bool is_erasing);
+  // These return false if something has to wait, mostly for free space.
+  bool ReclaimPages(const Emptied& emptied, bool has_rested, bool is_erasing);
   bool RewritePages(const Table& table);
   bool ReclaimLog(bool takes_all);
-  // Those that are worth rewriting, the emptiest first.
+  // Returns those that are worth a rewrite. The one with the least left to copy comes first.
   std::vector<Table> FindTables(rocksdb::ColumnFamilyHandle* family, const Search& search,
                                 const SkipKeys& skip) const;
   bool Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& table, const SkipKeys& skip);
 
   const Store store_;
-  std::mutex mutex_;
-  std::map<SegmentId, Erasure> erasures_;
-  Emptied emptied_;
+  std::mutex mutex_;  // of the two sets of ranges
+  Emptied zeroed_;    // These have zeros already, and reads still need their older versions.
+  Emptied emptied_;   // These have dead versions, and no search has covered them yet.
   std::atomic<uint64_t> replaced_bytes_;   // of versions, since all tables were looked at
   std::atomic<uint64_t> erased_bytes_{0};  // since the node last rested
   std::atomic<int> quiet_steps_{0};        // since versions were last replaced
@@ -101,7 +93,7 @@ class SpaceReclaimer {
   std::atomic<bool> has_zeros_{false};     // were written since the log was last collected
   // Of the task's thread.
   bool has_begun_ = false;
-  bool has_earlier_erasures_ = true;
+  bool has_earlier_erasures_ = true;  // The first search covers all tables.
   // Tables that an erasure has begun to empty, with the steps for which they still wait for it.
   std::map<std::string, int> postponed_;
   bool has_erased_ = false;  // and the log of those pages may still take space
