@@ -12,6 +12,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/quota.h"
 
 namespace sextant::file {
 namespace {
@@ -21,10 +22,11 @@ template <typename Transfer>
 absl::StatusOr<size_t> Repeat(std::string_view verb, const std::string& path, size_t bytes,
                               const Transfer& transfer) {
   size_t done = 0;
-  while (done < bytes) {
+  for (int refusals = 0; done < bytes;) {
     const ssize_t count = transfer(done);
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0) return Error(verb, path, errno);
+    const int error = count < 0 ? errno : 0;
+    if (error == EINTR || (error == EDQUOT && AwaitQuota(&refusals))) continue;
+    if (error != 0) return Error(verb, path, error);
     if (count == 0) break;
     done += static_cast<size_t>(count);
   }

@@ -9,7 +9,7 @@ sextant_library(sextant_storage_service RPC
                 SOURCES storage_service.cc append_stream.cc redo_channel.cc gossip_peers.cc
                         node_metrics.cc page_channel.cc
                 DEPS sextant_storage_node sextant_channel sextant_damaged_files sextant_rpc sextant_proto prometheus-cpp::core)
-sextant_binary(sextant-storage-node SOURCES disk_probe.cc disk_quota.cc main.cc peer_lists.cc
+sextant_binary(sextant-storage-node SOURCES disk_probe.cc main.cc peer_lists.cc
                DEPS sextant_file_watch sextant_storage_service sextant_store_rocksdb sextant_allocator sextant_archives)
 
 sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_test.cc rebuild_runner_test.cc storage_node_test.cc

@@ -31,13 +31,14 @@
 #include "common/rpc/server_watchdog.h"
 #include "common/volume/discard_order.h"
 #include "storage-node/server/disk_probe.h"
-#include "storage-node/server/disk_quota.h"
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/node_metrics.h"
 #include "storage-node/server/peer_lists.h"
 #include "storage-node/server/storage_node.h"
 #include "storage-node/server/storage_service.h"
+#include "storage-node/store/free_space.h"
+#include "storage-node/store/quota_env.h"
 #include "storage-node/store/rocksdb_store.h"
 
 namespace sextant::storage {
@@ -147,7 +148,6 @@ std::atomic<bool> is_told_to_stop{false};
   if (is_damage) {
     spdlog::error("a table is damaged; restarting to rewrite it{}", rpc::Fields("error", error));
   } else if (is_full) {
-    DiskQuota::NoteError(error);
     spdlog::warn("disk full; restarting to wait for free space{}", rpc::Fields("error", error));
   } else if (is_displaced) {
     spdlog::error("the storage node is exiting{}", rpc::Fields("error", error));
@@ -166,20 +166,12 @@ std::atomic<bool> is_told_to_stop{false};
 }
 
 // Where a disk has not even room for opening what is there, waits until it has.
-absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(RocksDbStoreOptions options) {
+absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOptions& options) {
   constexpr absl::Duration kPause = absl::Seconds(2);
   bool is_told = false;
   while (true) {
-    if (DiskQuota::WasExceeded()) {
-      options.free_bytes = std::bind_front(
-          &DiskQuota::FreeBytes,
-          std::make_shared<DiskQuota>(options.directory, options.disk_reserve_bytes));
-    }
     absl::StatusOr<std::unique_ptr<SegmentStore>> store = OpenRocksDbStore(options);
-    if (store.ok() && !DiskQuota::WasExceeded())
-      DiskQuota::HoldReserve(options.directory, options.disk_reserve_bytes);
     if (!absl::IsAborted(store.status())) return store;
-    DiskQuota::NoteError(store.status());
     if (!std::exchange(is_told, true)) {
       spdlog::warn("not enough disk space to open the store; waiting for free space{}",
                    rpc::Fields("data_dir", options.directory, "error", store.status()));
@@ -230,7 +222,11 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.node.observe_commit = CommitLatencyObserver(registry.get());
 
   flags.store.on_error = [argv](const absl::Status& error) { Die(error, argv); };
+  flags.store.env = QuotaEnv();
+  const auto space = flags.store.free_space = std::make_shared<FreeSpace>(flags.store);
+  space->WatchQuota();
   ASSIGN_OR_RETURN(std::unique_ptr<SegmentStore> store, OpenStore(flags.store));
+  space->HoldReserve();
   RETURN_IF_ERROR(ObeyDiscardOrder(flags.store.directory, store.get()));
   const DiskProbe disk_probe(flags.store.directory);
   flags.node.copy_id = file::CopyIdOfDirectory(flags.store.directory);
@@ -252,7 +248,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
       rpc::Server::Start(
           flags.common.server, {service->service()}, registry,
           {rpc::LiveMetrics([&] { return NodeMetrics(node.get()); }),
-           rpc::LiveMetrics([&] { return DiskMetrics(flags.store.directory); }),
+           rpc::LiveMetrics([&] { return DiskMetrics(flags.store.directory, space->Bytes()); }),
            rpc::LiveMetrics([&] { return JournalMetrics(flags.store.journal_counters.get()); }),
            rpc::LiveMetrics([&] { return GossipMetrics(gossip.get()); }),
            rpc::LiveGauge("sextant_storage_page_channels", "Page channels that are open",

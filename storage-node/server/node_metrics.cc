@@ -97,14 +97,14 @@ std::vector<MetricFamily> NodeMetrics(const StorageNode* node) {
   };
 }
 
-std::vector<MetricFamily> DiskMetrics(const std::string& directory) {
+std::vector<MetricFamily> DiskMetrics(const std::string& directory, uint64_t free_bytes) {
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(directory, error);
   if (error) return {};
   return {Gauge("sextant_storage_disk_bytes", "Size of the disk with the data directory",
                 space.capacity),
           Gauge("sextant_storage_disk_free_bytes", "Free disk space that the node can still use",
-                space.available),
+                free_bytes),
           Gauge("sextant_storage_set_aside_bytes",
                 "Size of the damaged files that are kept until all segments are whole",
                 SetAsideFolder(directory).Bytes())};

@@ -18,7 +18,8 @@ namespace sextant::storage {
 // Counters and segments.
 std::vector<prometheus::MetricFamily> NodeMetrics(const StorageNode* node);
 // Of the file system that the data directory is on.
-std::vector<prometheus::MetricFamily> DiskMetrics(const std::string& directory);
+std::vector<prometheus::MetricFamily> DiskMetrics(const std::string& directory,
+                                                  uint64_t free_bytes);
 std::vector<prometheus::MetricFamily> JournalMetrics(const JournalCounters* counters);
 // What the node fetched from its peers.
 std::vector<prometheus::MetricFamily> GossipMetrics(const GossipRunner* gossip);

@@ -5,7 +5,7 @@ sextant_library(sextant_damaged_files SOURCES set_aside.cc uncached_file.cc DEPS
 add_subdirectory(journal)
 sextant_library(sextant_store_rocksdb SOURCES rocksdb_store.cc rocksdb_pages.cc rocksdb_page_run.cc rocksdb_open.cc rocksdb_errors.cc rocksdb_options.cc
                 rocksdb_cursor.cc rocksdb_families.cc rocksdb_file_checks.cc rocksdb_manifest.cc rocksdb_salvage.cc repair_mark.cc witness_files.cc table_dropper.cc
-                data_directory.cc disk_room.cc log_tables.cc parallel_reads.cc replaced_versions.cc space_reclaimer.cc table_removal.cc table_samples.cc
+                data_directory.cc disk_room.cc free_space.cc log_tables.cc parallel_reads.cc quota_env.cc replaced_versions.cc space_reclaimer.cc table_removal.cc table_samples.cc
                 DEPS sextant_damaged_files sextant_failpoint sextant_file sextant_journal sextant_run sextant_store_codec RocksDB::rocksdb-shared spdlog::spdlog Threads::Threads)
 
 sextant_test(store_test WHOLE SOURCES position_set_test.cc store_contract_test.cc witness_files_test.cc witness_test.cc

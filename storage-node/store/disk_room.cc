@@ -7,9 +7,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "common/base/prng.h"
 #include "common/base/text.h"
-#include "storage-node/store/data_directory.h"
 #include "storage-node/store/overdraft.h"
 #include "storage-node/store/rocksdb_options.h"
 
@@ -17,10 +15,7 @@ namespace sextant::storage {
 namespace {
 
 constexpr absl::Duration kInterval = absl::Seconds(1);
-constexpr char kBallastFile[] = "/BALLAST";
-// Enough for RocksDB to open (a manifest and its options) and for promises.
-constexpr uint64_t kBallastBytes = 4ull << 20;
-// So much more is kept from batches while it is given away: it is not for them.
+// So much more is kept from batches while the ballast is given away: it is not for them.
 constexpr uint64_t kWithoutBallast = 2 * kBallastBytes;
 // Where so much is free, what compactions need is there, and looking it up may take long.
 constexpr uint64_t kPlenty = 4ull << 30;
@@ -69,37 +64,19 @@ uint64_t CompactionNeeds(const rocksdb::ColumnFamilyMetaData& pages, uint64_t ba
   return std::max(merged, largest);
 }
 
-// In portions: fresh memory for all of it costs more than writing it, at each first start of a
-// node. A file system that compresses would give zeros no space.
-rocksdb::Status WriteNoise(rocksdb::Env* env, const std::string& path, uint64_t bytes) {
-  Prng prng(std::hash<std::string>()(path));
-  std::vector<uint64_t> words(8 << 10);
-  const rocksdb::Slice portion(reinterpret_cast<const char*>(words.data()),
-                               words.size() * sizeof(uint64_t));
-  std::unique_ptr<rocksdb::WritableFile> file;
-  rocksdb::Status status = env->NewWritableFile(path, &file, rocksdb::EnvOptions());
-  for (uint64_t done = 0; status.ok() && done < bytes; done += portion.size()) {
-    for (uint64_t& word : words) word = prng.Next();
-    status = file->Append(portion);
-  }
-  return status.ok() ? file->Close() : status;
-}
-
 }  // namespace
 
 DiskRoom::DiskRoom(const RocksDbStoreOptions& options)
     : options_(options),
-      env_(options.env != nullptr ? options.env : rocksdb::Env::Default()),
-      tables_(rocksdb::NewSstFileManager(env_)),
+      space_(options.free_space ? options.free_space : std::make_shared<FreeSpace>(options)),
+      tables_(rocksdb::NewSstFileManager(options.env != nullptr ? options.env
+                                                                : rocksdb::Env::Default())),
       kept_from_batches_(options.disk_reserve_bytes),
       kept_from_upkeep_(options.disk_reserve_bytes / 4) {
   tables_->SetCompactionBufferSize(kCompactionBufferBytes);
 }
 
-uint64_t DiskRoom::Free() const {
-  return last_free_ = options_.free_bytes ? options_.free_bytes()
-                                          : FreeDiskBytes(options_.directory).value_or(0);
-}
+uint64_t DiskRoom::Free() const { return last_free_ = space_->Bytes(); }
 
 absl::Status DiskRoom::Check(uint64_t bytes, uint64_t kept) {
   const uint64_t free = Free();
@@ -185,14 +162,14 @@ void DiskRoom::Look() {
   const uint64_t free = Free();
   // Collection and compactions dig into the reserve: they are what it is for.
   const uint64_t for_flushes = options_.disk_reserve_bytes / 4 + memtables;
-  if (free >= for_flushes + kBallastBytes) HoldBallast();
+  if (free >= for_flushes + kBallastBytes) space_->HoldBallast();
   if (free < kBallastBytes) GiveBallastAway();
   const uint64_t for_compactions = free - std::min(free, for_flushes);
   const uint64_t reserve = options_.disk_reserve_bytes + memtables;
   KeepForCompactions(free - std::min(free, reserve), for_compactions);
   const uint64_t for_upkeep = reserve + kept_for_compactions_;
   kept_from_upkeep_ = for_flushes;
-  kept_from_batches_ = for_upkeep + (has_ballast_ ? 0 : kWithoutBallast);
+  kept_from_batches_ = for_upkeep + (space_->has_ballast() ? 0 : kWithoutBallast);
   in_memory_ -= counted;
   if (RoomBeyondReserve(free) > kMostOverdraftBytes) overdrawn_ = 0;
   tables_->SetMaxAllowedSpaceUsage(tables_->GetTotalSize() + kCompactionBufferBytes +
@@ -256,24 +233,11 @@ void DiskRoom::EndCramped() {
 }
 
 void DiskRoom::MakeRoomForPromise() {
-  if (has_ballast_ && Free() < kBallastBytes) GiveBallastAway();
-}
-
-void DiskRoom::HoldBallast() {
-  std::lock_guard<std::mutex> lock(ballast_mutex_);
-  if (has_ballast_) return;
-  const std::string path = options_.directory + kBallastFile;
-  uint64_t bytes = 0;
-  has_ballast_ = env_->GetFileSize(path, &bytes).ok() && bytes == kBallastBytes;
-  if (has_ballast_) return;
-  has_ballast_ = WriteNoise(env_, path, kBallastBytes).ok();
-  if (!has_ballast_) env_->DeleteFile(path);
+  if (space_->has_ballast() && Free() < kBallastBytes) GiveBallastAway();
 }
 
 void DiskRoom::GiveBallastAway() {
-  std::lock_guard<std::mutex> lock(ballast_mutex_);
-  env_->DeleteFile(options_.directory + kBallastFile);  // or there is none
-  if (has_ballast_.exchange(false)) kept_from_batches_ += kWithoutBallast;
+  if (space_->GiveAway()) kept_from_batches_ += kWithoutBallast;
 }
 
 }  // namespace sextant::storage

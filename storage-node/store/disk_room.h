@@ -7,8 +7,7 @@
 //                  by RocksDB and tried again each second;
 //   flushes        always find what they need, as long as nobody else fills the disk;
 //   promises       (an epoch, a log start, a dropped segment) are never refused. For the day when
-//                  somebody else has taken everything there is the ballast, a small file whose room
-//                  is given to them, and to opening the store.
+//                  somebody else has taken everything there is the ballast (free_space.h).
 //
 // What compactions need rises after the last batch too, as its log becomes page versions. That
 // never takes the last of the batches' room, because deleting data takes batches. Other files, or
@@ -24,7 +23,6 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -32,6 +30,7 @@
 #include "common/run/periodic_task.h"
 #include "rocksdb/db.h"
 #include "rocksdb/sst_file_manager.h"
+#include "storage-node/store/free_space.h"
 #include "storage-node/store/rocksdb_store.h"
 
 namespace sextant::storage {
@@ -75,11 +74,10 @@ class DiskRoom {
   void AvoidWriteStop(size_t flushed_tables, bool is_put_off);
   void ReleaseWriteAheadLogs(uint64_t memtable_bytes);
   void EndCramped();
-  void HoldBallast();
   void GiveBallastAway();
 
   const RocksDbStoreOptions options_;
-  rocksdb::Env* const env_;
+  const std::shared_ptr<FreeSpace> space_;
   const std::shared_ptr<rocksdb::SstFileManager> tables_;
   std::string store_path_;
   bool is_cramped_ = false;
@@ -95,8 +93,6 @@ class DiskRoom {
   mutable std::atomic<uint64_t> last_free_{0};
 
   std::atomic<bool> must_release_logs_{false};
-  std::mutex ballast_mutex_;
-  std::atomic<bool> has_ballast_{false};
   run::PeriodicTask task_;
 };
 

@@ -23,6 +23,8 @@ class Env;
 
 namespace sextant::storage {
 
+class FreeSpace;
+
 struct RocksDbStoreOptions {
   std::string directory;
   std::string node;  // the directory must be this node's
@@ -40,8 +42,9 @@ struct RocksDbStoreOptions {
   // The node's own, which paces compactions and the store's other background work.
   std::shared_ptr<Scheduler> scheduler = std::make_shared<Scheduler>();
 
-  rocksdb::Env* env = nullptr;           // null: the default one. Tests inject faults here.
-  std::function<uint64_t()> free_bytes;  // empty: ask the file system
+  rocksdb::Env* env = nullptr;            // null: the default one. Tests inject faults here.
+  std::function<uint64_t()> free_bytes;   // empty: ask the file system
+  std::shared_ptr<FreeSpace> free_space;  // null: the store has its own, which knows of no quota
   // Told once, on any thread, of the first failed write or sync, in the background too. The process
   // should end there: RocksDB may let whoever waits for it wait for ever. Empty: the next write
   // tells.

@@ -102,6 +102,33 @@ class Quota(ClusterTest):
         self.until(lambda: self.attempt("sql", "-e", "DELETE FROM t WHERE id <= 100").stderr, "")
         self.assertGreaterEqual(int(self.sextant("sql", "--mode", "list", "-e", "SELECT count(*) FROM t")), rows - 100)
 
+    def test_a_freed_quota_is_found_and_neither_a_neighbour_nor_measuring_does_harm(self):
+        mount(self, self.folder, "1100m")
+        self.addCleanup(self.attempt, "cluster", "down", "--grace-ms", "1")
+        neighbour, other = self.folder / "neighbour", self.folder / "other"
+        self.sextant("cluster", "up", "--readers", "0", LD_PRELOAD=QUOTA_LIBRARY, NEIGHBOUR_FILE=str(neighbour))
+        self.sextant("sql", "-e", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)")
+        nodes = [f"az{zone}-{place}" for zone in "123" for place in "ab"]
+
+        def insert():
+            return self.attempt("sql", "-e", "INSERT INTO t(v) VALUES (randomblob(500000))").stderr
+
+        disk = os.statvfs(self.folder)
+        run("fallocate", "-l", str(disk.f_bavail * disk.f_frsize - (4 << 20)), other)
+        while "space" not in insert():
+            pass
+        self.assertTrue(any("a disk quota limits" in self.log(node) for node in nodes))
+        other.unlink()
+        self.until(insert, "")
+        self.sextant("consumer", "add", "replica")
+
+        with neighbour.open("w") as sparse:
+            for gibibytes in range(1, 31):  # Each step makes all nodes that know the quota measure it.
+                sparse.truncate(gibibytes << 30)
+                self.sextant("sql", "-e", "INSERT INTO t(v) VALUES (randomblob(100000))")
+        self.assertNotIn("lost", self.sextant("consumer", "list"))
+        self.assertEqual([node for node in nodes if "restarting" in self.log(node)], [])
+
 
 if __name__ == "__main__":
     hosts.enter_namespaces()

@@ -1,7 +1,10 @@
 // For LD_PRELOAD: makes a small disk look like a user's quota on a large one.
+// The size of the file that NEIGHBOUR_FILE names counts against the large disk, and not the quota.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -26,8 +29,11 @@ ssize_t pwrite64(int fd, const void* from, size_t bytes, off64_t at) {
 int statvfs(const char* path, struct statvfs* info) {
   int (*const real)(const char*, struct statvfs*) = dlsym(RTLD_NEXT, "statvfs");
   if (real(path, info) != 0) return -1;
-  const fsblkcnt_t more = (100ull << 30) / info->f_frsize;
-  info->f_blocks += more;
+  const char* const neighbour = getenv("NEIGHBOUR_FILE");
+  struct stat taken = {0};
+  if (neighbour != NULL) stat(neighbour, &taken);
+  const fsblkcnt_t more = ((100ull << 30) - taken.st_size) / info->f_frsize;
+  info->f_blocks += (100ull << 30) / info->f_frsize;
   info->f_bfree += more;
   info->f_bavail += more;
   return 0;
