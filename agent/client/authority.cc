@@ -1,8 +1,14 @@
 // See authority.h.
 #include "agent/client/authority.h"
 
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
 #include <algorithm>
 #include <filesystem>
+#include <functional>
+#include <memory>
 #include <set>
 
 #include "absl/strings/str_join.h"
@@ -17,11 +23,13 @@
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/file/file.h"
+#include "common/rpc/tls_context.h"
 
 namespace sextant::fleet {
 namespace {
 
 constexpr char kUsedByPrefix[] = "used-by-cluster-";
+constexpr int kHandshakeSeconds = 4;
 
 absl::Status GiveKey(const std::string& authority, const RemoteCluster& cluster) {
   const std::vector<std::string> blocks = PemBlocksOf(authority);
@@ -34,13 +42,49 @@ absl::Status GiveKey(const std::string& authority, const RemoteCluster& cluster)
   return absl::OkStatus();
 }
 
+// Whether the file `authorities` accepts the certificate that the machine's agent presents now. A
+// call of gRPC would not tell a refused certificate from other failures.
+absl::StatusOr<bool> IsAcceptedBy(const std::string& authorities, const MachineReport& machine) {
+  rpc::TlsFiles files = rpc::TlsInUse();
+  files.ca = authorities;
+  ASSIGN_OR_RETURN(const auto tls, rpc::TlsContext::Make(files));
+  const std::unique_ptr<BIO, decltype(&BIO_free_all)> connection(
+      BIO_new_ssl_connect(tls->Current().get()), &BIO_free_all);
+  SSL* ssl = nullptr;
+  BIO_get_ssl(connection.get(), &ssl);
+  BIO_set_conn_hostname(connection.get(), machine.address().c_str());
+  const bool is_open = BIO_do_connect_retry(connection.get(), kHandshakeSeconds, -1) == 1;
+  ERR_clear_error();
+  // Another machine may have taken the address.
+  X509* const presented = is_open ? SSL_get0_peer_certificate(ssl) : nullptr;
+  const std::string holder = machine.certificate() + auth::kMarkSuffix;
+  if (presented == nullptr || X509_check_host(presented, holder.c_str(), 0, 0, nullptr) != 1) {
+    return absl::UnavailableError(Text(machine.name(), " does not answer at ", machine.address()));
+  }
+  return SSL_get_verify_result(ssl) == X509_V_OK;
+}
+
 // A machine that misses a step would be locked out by the next one.
 absl::Status CheckTakesPart(const MachineReport& machine) {
+  // A machine that is locked out counts as live while its older connections last.
+  const std::string& ca = rpc::TlsInUse().ca;
+  const absl::StatusOr<bool> is_accepted = IsAcceptedBy(ca, machine);
+  if (!is_accepted.value_or(true)) {
+    return absl::FailedPreconditionError(Text(
+        machine.name(), " is locked out: ", ca, " does not accept its certificate. If that ",
+        "is the cluster's newest ca.pem, stop the machine's agent, delete tls/machine.pem and ",
+        "tls/ca.pem in its folder, start it with a new token from `sextant token create`, ",
+        "and repeat this command"));
+  }
   if (!IsLive(machine)) {
     return absl::UnavailableError(
         Text(machine.name(), " does not answer: start it, or run `sextant node remove`"));
   }
-  if (machine.authorities() != 0) return absl::OkStatus();
+  if (machine.authorities() != 0) {
+    // One that has only a token may be waiting for a signer of the new authority.
+    return machine.certificate().starts_with(auth::kHolderPrefix) ? is_accepted.status()
+                                                                  : absl::OkStatus();
+  }
   return absl::FailedPreconditionError(
       Text(machine.name(), machine.has_certificate()
                                ? " does not get its certificate from the cluster"
@@ -48,16 +92,19 @@ absl::Status CheckTakesPart(const MachineReport& machine) {
 }
 
 // Waits until `check` is OK for each machine of each region, except those that are revoked as lost.
-// It is called for all in every round.
+// Every round calls it for all machines that have not passed yet.
 template <typename Check>
 absl::Status AwaitEachMachine(const Rotation& rotation, const Check& check) {
   for (RemoteCluster* region : rotation.regions) {
+    std::set<uint64_t> passed;
     const auto check_all = [&] {
       absl::Status first;
       for (const MachineReport& machine : region->machines()) {
-        if (IsLive(machine) || !IsRevokedAsLost(region->catalog(), machine.name())) {
-          first.Update(check(machine));
-        }
+        if (!IsLive(machine) && IsRevokedAsLost(region->catalog(), machine.name())) continue;
+        const absl::Status status =
+            passed.contains(machine.id()) ? absl::OkStatus() : check(machine);
+        if (status.ok()) passed.insert(machine.id());
+        first.Update(status);
       }
       return first;
     };
@@ -82,8 +129,13 @@ absl::Status TrustEverywhere(const Rotation& rotation, const std::string& truste
   });
 }
 
-absl::Status CheckHasRenewed(const MachineReport& machine) {
-  if (!machine.is_renewal_due()) return absl::OkStatus();
+// The report only says that the servers have had time to load a certificate. Agents up to release
+// 0.7.0 also say that of one from the old authority.
+absl::Status CheckHasRenewed(const std::string& authority, const MachineReport& machine) {
+  if (!machine.is_renewal_due()) {
+    ASSIGN_OR_RETURN(const bool is_new, IsAcceptedBy(authority, machine));
+    if (is_new) return absl::OkStatus();
+  }
   return absl::UnavailableError(Text("waiting for the new certificate of ", machine.name(),
                                      machine.troubles().empty() ? "" : ": " + machine.troubles(0)));
 }
@@ -197,7 +249,8 @@ absl::Status FinishRotation(const Rotation& rotation) {
   RETURN_IF_ERROR(TrustEverywhere(rotation, next.front() + old));
   for (const RemoteCluster* region : rotation.regions)
     RETURN_IF_ERROR(GiveKey(*authority, *region));
-  RETURN_IF_ERROR(AwaitEachMachine(rotation, CheckHasRenewed));
+  RETURN_IF_ERROR(
+      AwaitEachMachine(rotation, std::bind_front(CheckHasRenewed, folder + "/next/ca.pem")));
   RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca.pem", next.front(), file::kPublic));
   RETURN_IF_ERROR(TrustEverywhere(rotation, next.front()));
   std::error_code error;

@@ -275,7 +275,9 @@ absl::Duration Agent::Renew() {
   const uint32_t authorities = certifier_.authorities();
   const auth::Holder before = HolderOfFile(setup_.tls.cert);
   const bool had_token = before.kind == auth::Holder::Kind::kToken;
-  const absl::StatusOr<bool> has_renewed = RenewIfDue();
+  // A renewal does not settle this, because its signer may still have the key of an old authority.
+  const bool is_due = certifier_.IsDue(host());
+  const absl::StatusOr<bool> has_renewed = RenewIfDue(is_due);
   if (had_token && has_renewed.value_or(false)) {
     End(absl::OkStatus(), Ending::kNewCredentials);
     return absl::InfiniteDuration();
@@ -287,19 +289,19 @@ absl::Duration Agent::Renew() {
   if (has_changed) renewals_.Sleep(absl::Milliseconds(2100));
   lock.lock();
   const absl::Status& outcome = has_renewed.status();
-  if (has_changed || is_renewal_due_ == outcome.ok()) supervision_.WakeNow();
+  if (has_changed || is_renewal_due_ != is_due) supervision_.WakeNow();
   authorities_ = authorities;
-  is_renewal_due_ = !outcome.ok();
+  is_renewal_due_ = is_due;
   unrenewed_ = absl::IsNotFound(outcome) ? absl::OkStatus()
                                          : ErrorAbout("cannot renew its certificate", outcome);
+  if (has_renewed.value_or(false)) return absl::ZeroDuration();
   // `cluster init` waits until the certificate has the id of the new cluster.
   if (outcome.ok()) return absl::Seconds(authorities != 0 && before.cluster.empty() ? 1 : 5);
   return absl::Milliseconds(absl::IsNotFound(outcome) ? 200 : 500);
 }
 
 // Returns whether there is a new certificate. NOT_FOUND: the cluster is still being set up.
-absl::StatusOr<bool> Agent::RenewIfDue() {
-  bool is_due = certifier_.IsDue(host());
+absl::StatusOr<bool> Agent::RenewIfDue(bool is_due) {
   const FleetState state = exchanger_.State();
   const MachineReport& own = *FindNamed(state.machines(), state.sender());
   // The report may be older than the last renewal.

@@ -60,7 +60,7 @@ class Agent {
   absl::Status WriteLocations(FleetState state, const MachineReport& own);
   MachineReport ReportOn(const ServerPlan& plan);
   absl::Duration Renew();
-  absl::StatusOr<bool> RenewIfDue();
+  absl::StatusOr<bool> RenewIfDue(bool is_due);
   void End(const absl::Status& why, Ending ending);
   std::string host() const;
   bool HasLogin() const;
@@ -84,7 +84,7 @@ class Agent {
 
   mutable std::mutex mutex_;  // of what follows
   std::string host_;
-  bool is_renewal_due_ = true;  // with these authorities, which the servers have loaded
+  bool is_renewal_due_ = true;  // by the files with these authorities, which servers have loaded
   uint32_t authorities_ = certifier_.authorities();
   absl::Status unrenewed_;
   absl::Status error_;
