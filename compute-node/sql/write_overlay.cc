@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/page/delta.h"
 #include "compute-node/pages/parent_volume.h"
+#include "compute-node/pages/redo_bytes.h"
 #include "compute-node/sql/space/truncation_note.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/sqlite/temp_file.h"
@@ -17,18 +18,15 @@
 namespace sextant::sql {
 namespace {
 
-// The volume counts this much beside the payload of each record against its limit.
-constexpr uint64_t kRecordOverheadBytes = 48;
-
 // Pages asked for ahead of those that are there: enough to keep storage nodes busy, and little
 // enough that another session's page does not wait behind a whole transaction.
 constexpr size_t kPagesAhead = 512;
 
 // A branch writes an inherited page whole.
 uint64_t RedoBytesOf(const page::PageImage& base, std::string_view after) {
-  return kRecordOverheadBytes + (compute::IsInherited(base)
-                                     ? after.size()
-                                     : page::DiffPages(base.bytes, after).payload.size());
+  return compute::RedoBytesOfRecord(compute::IsInherited(base)
+                                        ? after.size()
+                                        : page::DiffPages(base.bytes, after).payload.size());
 }
 
 }  // namespace

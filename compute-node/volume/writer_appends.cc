@@ -12,13 +12,11 @@
 #include "common/rpc/logging.h"
 #include "common/run/thread.h"
 #include "compute-node/pages/inherited_pages.h"
+#include "compute-node/pages/redo_bytes.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
 namespace {
-
-// The approximate cost of a record beside its payload, for back-pressure and the size limit.
-constexpr uint64_t kRecordOverheadBytes = 48;
 
 // A page gets a full image after so many deltas that the image adds this much to each of them.
 constexpr size_t kImageBytesPerDelta = 4;
@@ -76,7 +74,7 @@ absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
     page::Diff diff = is_whole ? page::Diff{.is_full_image = true, .payload = write.after}
                                : page::DiffPages(write.base->bytes, write.after);
     if (frees ? page::IsBlank(write.base->bytes) : diff.payload.empty()) return true;
-    mtr.bytes += diff.payload.size() + kRecordOverheadBytes;
+    mtr.bytes += RedoBytesOfRecord(diff.payload.size());
     mtr.pages.push_back(write.page);
     mtr.changes.push_back(
         {write.page, write.base->lsn, diff.is_full_image, std::move(diff.payload)});
@@ -192,7 +190,7 @@ absl::Status WriterAppends::AppendCopy(Lsn first_lsn, std::vector<page::PageChan
   uint64_t bytes = 0;
   for (const page::PageChange& change : *changes) {
     pages.push_back(change.page);
-    bytes += change.payload.size() + kRecordOverheadBytes;
+    bytes += RedoBytesOfRecord(change.payload.size());
   }
   WriterState::Lock lock = state_.lock();
   if (state_.is_shut_down()) return ShuttingDownError();

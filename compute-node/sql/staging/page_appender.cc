@@ -10,13 +10,13 @@
 #include "common/run/await.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
+#include "compute-node/pages/redo_bytes.h"
 #include "compute-node/sql/space/free_list.h"
 #include "compute-node/sql/space/space_check.h"
 
 namespace sextant::sql {
 namespace {
 
-constexpr uint64_t kRedoBytesBesidePage = 64;  // at most
 constexpr size_t kCommitsInFlight = 8;
 constexpr absl::Duration kBackPressurePause = absl::Milliseconds(5);
 
@@ -34,8 +34,9 @@ PageAppender::PageAppender(compute::PageVolume* volume, StagingOptions options)
       page_bytes_(volume->geometry().page_bytes),
       pages_per_commit_(LimitToOneCommit(options_.bytes_per_commit / page_bytes_)) {}
 
+// No payload is larger than its page.
 uint64_t PageAppender::RedoOf(size_t pages) const {
-  return pages * (page_bytes_ + kRedoBytesBesidePage);
+  return pages * compute::RedoBytesOfRecord(page_bytes_);
 }
 
 bool PageAppender::FitsOneCommit(size_t pages) const {

@@ -8,13 +8,9 @@
 #include "common/base/status.h"
 #include "common/page/scratch.h"
 #include "common/run/outcome.h"
+#include "compute-node/pages/redo_bytes.h"
 
 namespace sextant::simulation {
-namespace {
-
-constexpr uint64_t kRecordOverheadBytes = 48;
-
-}  // namespace
 
 Clients::Clients(Sim* sim, const ClientPlan& plan, const volume::Geometry& geometry,
                  const History* history, std::vector<ComputeHost*> computes)
@@ -154,7 +150,7 @@ absl::StatusOr<Lsn> Clients::Append(ComputeHost* host, const std::vector<PageNo>
     std::string after = Change(base->bytes);
     const uint64_t size = page::DiffPages(base->bytes, after).payload.size();
     if (size == 0) continue;
-    bytes += size + kRecordOverheadBytes;
+    bytes += compute::RedoBytesOfRecord(size);
     changed.push_back(page);
     if (plan_.zeros_one_in > 0 && page::IsBlank(after) && sim_.rng.OneIn(2)) after.clear();
     writes.push_back({page, base, std::move(after)});
