@@ -2,10 +2,11 @@
 #include <algorithm>
 #include <atomic>
 #include <string>
+#include <utility>
 
 #include "common/base/status.h"
 #include "common/run/clock.h"
-#include "common/run/thread.h"
+#include "common/run/outcome.h"
 #include "compute-node/sql/space/growth_guard.h"
 #include "compute-node/sql/space/space_check.h"
 #include "compute-node/sql/staging/page_appender.h"
@@ -20,7 +21,8 @@ namespace {
 constexpr uint64_t kInPlaceDivisor = 4;
 // A commit gets another timeout for each so much of its redo.
 constexpr uint64_t kRedoBytesPerTimeout = 32 << 20;
-constexpr absl::Duration kDurablePollPause = absl::Milliseconds(1);
+// A commit that waits until it is durable reports progress, and notices a KILL, at this interval.
+constexpr absl::Duration kWaitReportInterval = absl::Milliseconds(10);
 
 std::atomic<uint64_t> staged_commit_count{0};
 
@@ -111,12 +113,13 @@ absl::StatusOr<VolumeFile::CommitWay> VolumeFile::ChooseWayOfLargeCommit() {
 void VolumeFile::AwaitLargeCommit(uint64_t redo_bytes) {
   volume_.EndCommitGroup();
   const PageAppender appender = MakeAppender();
-  const Instant deadline =
-      run::Now() +
+  const absl::Duration timeout =
       LargeCommitTimeout() * static_cast<int64_t>(1 + redo_bytes / kRedoBytesPerTimeout);
-  while (volume_.vdl() < last_commit_ && run::Now() < deadline && appender.Advance().ok() &&
-         !absl::IsFailedPrecondition(volume_.CheckAppend(0, {}))) {
-    run::Pause(kDurablePollPause);
+  const run::Outcome<absl::Status> answer;
+  volume_.WhenDurable(last_commit_, timeout,
+                      [answer](absl::Status status) { answer.Set(std::move(status)); });
+  while (appender.Advance().ok()) {
+    if (answer.TakeUntil(run::Now() + kWaitReportInterval).has_value()) return;
   }
 }
 

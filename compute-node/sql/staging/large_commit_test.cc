@@ -1,6 +1,8 @@
 // Which way a large commit takes, and what it leaves to others.
 #include <gtest/gtest.h>
 
+#include <chrono>
+#include <future>
 #include <optional>
 #include <string>
 #include <vector>
@@ -143,6 +145,18 @@ TEST_F(LargeCommitTest, OtherWritersWaitForTheLockAndNotBehindItsRedo) {
   EXPECT_TRUE(Eventually([&] { return write_lock_.progress().working_time() > worked; }));
   volume_.SetAutomatic(true);
   EXPECT_EQ(answer.get().message(), "");
+}
+
+TEST_F(LargeCommitTest, TheVolumeDecidesWhenTheWaitForItsRedoIsOver) {
+  Must(Fill(200));
+  volume_.SetAutomatic(false);
+  auto answer = client_.Start(kRewrite);
+  EXPECT_TRUE(Eventually([&] {
+    volume_.ExpireWaits();
+    return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  }));
+  volume_.SetAutomatic(true);
+  EXPECT_NE(answer.get().message(), "");
 }
 
 TEST_F(LargeCommitTest, WithFullVacuumACommitGivesBackOnlyInProportionToItsOwnWork) {
