@@ -5,6 +5,7 @@
 
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/statement_io.h"
+#include "sql/sqlite/explain.h"
 #include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
@@ -54,11 +55,8 @@ int ReadProgram(Connection& connection, const std::string& sql, std::vector<Inst
   int rc = RunOwnQuery(connection, "SELECT 1 FROM main.sqlite_schema LIMIT 0");
   if (rc != SQLITE_OK) return rc;
   const Connection::Writes writes = connection.writes();
-  rc = VisitOwnQuery(connection, "EXPLAIN " + sql, {}, [program](sqlite3_stmt* stmt) {
-    program->push_back({ToText(ValueOfArgument(sqlite3_column_value(stmt, 1))),
-                        sqlite3_column_int(stmt, 2), sqlite3_column_int(stmt, 3),
-                        sqlite3_column_int(stmt, 4)});
-  });
+  rc = VisitOwnQuery(connection, "EXPLAIN " + sql, {},
+                     [program](sqlite3_stmt* stmt) { program->push_back(ReadInstruction(stmt)); });
   connection.SetWrites(writes);
   return rc;
 }

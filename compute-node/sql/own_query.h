@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "compute-node/transactions/program_reach.h"
 #include "sql/request/value.h"
+#include "sql/sqlite/instruction.h"
 
 namespace sextant::sql {
 

@@ -2,16 +2,10 @@
 #pragma once
 
 #include <span>
-#include <string>
+
+#include "sql/sqlite/instruction.h"
 
 namespace sextant::sql {
-
-// An instruction is a row of EXPLAIN. In those that move a cursor, `p1` is the cursor, and `p2` is
-// the address of a jump.
-struct Instruction {
-  std::string opcode;
-  int p1 = 0, p2 = 0, p3 = 0;
-};
 
 // Whether a write or a locking query is by key: it inserts given values or looks up one row by a
 // unique key, and otherwise reads only the parents of its rows and the rows that it replaces. If

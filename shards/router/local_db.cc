@@ -10,6 +10,7 @@
 #include "sql/schema/mysql_form.h"
 #include "sql/shard/guard.h"
 #include "sql/sqlite/column_functions.h"
+#include "sql/sqlite/explain.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/optimizer_faults.h"
 #include "sql/sqlite/temp_file.h"
@@ -185,16 +186,12 @@ absl::Status LocalDb::Insert(const std::string& insert, const std::vector<sql::R
 absl::StatusOr<std::vector<Program>> LocalDb::List(const std::string& sql, Uses* uses) {
   ASSIGN_OR_RETURN(const Prepared prepared, Prepare("EXPLAIN " + sql, uses));
   sqlite3_stmt* const stmt = prepared.get();
-  const auto number = [stmt](int column) { return sqlite3_column_int(stmt, column); };
-  const auto text = [stmt](int column) {
-    const auto* const bytes = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));
-    return std::string(bytes != nullptr ? bytes : "");
-  };
   for (std::vector<Program> programs;;) {
     ASSIGN_OR_RETURN(const bool has_row, Step(stmt));
     if (!has_row) return programs;
-    if (number(0) == 0) programs.emplace_back();
-    programs.back().push_back({text(1), number(2), number(3), number(4), text(5), number(6)});
+    Instruction instruction = sql::ReadInstruction(stmt);
+    if (instruction.address == 0) programs.emplace_back();
+    programs.back().push_back(std::move(instruction));
   }
 }
 

@@ -12,16 +12,11 @@
 #include "absl/status/statusor.h"
 #include "sql/collation/collation.h"
 #include "sql/request/value.h"
+#include "sql/sqlite/instruction.h"
 
 namespace sextant::shard {
 
-// A row of EXPLAIN.
-struct Instruction {
-  std::string opcode;
-  int p1 = 0, p2 = 0, p3 = 0;
-  std::string p4;
-  int p5 = 0;
-};
+using sql::Instruction;
 using Program = std::vector<Instruction>;
 
 // The values with which b-trees are sought or written.

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "compute-node/sql/guards/crash_book.h"
 #include "compute-node/sql/guards/sql_budget.h"
+#include "sql/sqlite/explain.h"
 #include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::sql {
@@ -17,16 +18,15 @@ namespace {
 // Adds the root pages in "main" that the program opens. EXPLAIN also lists trigger programs.
 int CollectRootPages(sqlite3* db, std::string_view sql, bool only_written,
                      std::set<int64_t>* roots) {
-  enum Column { kOpcode = 1, kRootPage = 3, kDatabase = 4, kFlags = 6 };
   constexpr int kRootIsInRegister = 0x10;  // the statement has just created that b-tree
   SqliteQuery program(db, Text("EXPLAIN ", sql));
   while (program.Next()) {
-    const std::string opcode = program.TextAt(kOpcode);  // empty: out of memory
-    const bool is_read = opcode == "OpenRead" || opcode == "ReopenIdx";
-    if ((opcode == "OpenWrite" || opcode.empty() || (is_read && !only_written)) &&
-        program.IntegerAt(kDatabase) == 0 && (program.IntegerAt(kFlags) & kRootIsInRegister) == 0) {
-      roots->insert(program.IntegerAt(kRootPage));
-    }
+    // An instruction that opens a b-tree has the root page in p2, and the database in p3.
+    const Instruction one = ReadInstruction(program.statement());
+    const bool is_read = one.opcode == "OpenRead" || one.opcode == "ReopenIdx";
+    const bool opens =
+        one.opcode == "OpenWrite" || one.opcode.empty() || (is_read && !only_written);
+    if (opens && one.p3 == 0 && (one.p5 & kRootIsInRegister) == 0) roots->insert(one.p2);
   }
   return program.code();
 }
