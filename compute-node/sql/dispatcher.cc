@@ -5,12 +5,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/base/text.h"
 #include "compute-node/sql/guards/table_references.h"
 #include "compute-node/sql/mysql/definition_run.h"
 #include "compute-node/sql/mysql/mysql_explain.h"
 #include "sql/request/outline.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {
@@ -28,11 +30,20 @@ auto TakeWhole(const Statement& statement, Verb verb, Take take) {
   return IsBlankSql(text) ? found : std::nullopt;
 }
 
+// Whether the query counts objects of the main schema, with any condition, and reads nothing else.
+bool OnlyCountsObjects(std::string_view sql) {
+  Lexer lexer(sql);
+  for (const char* token : {"SELECT", "COUNT", "(", "*", ")", "FROM"}) {
+    if (!lexer.Take(token)) return false;
+  }
+  return TableReferences(sql) == std::vector<std::string>{"main", "sqlite_schema"};
+}
+
 // An incomplete volume must not pass for an empty database. Counting its objects stays possible,
 // because nodes and commands of every release look for users, settings and shards in that way.
 int CheckMayReadTables(VolumeFile* file, std::string_view sql) {
-  if (file == nullptr || file->has_database() ||
-      sql.starts_with("SELECT count(*) FROM main.sqlite_schema") || TableReferences(sql).empty()) {
+  if (file == nullptr || file->has_database() || OnlyCountsObjects(sql) ||
+      TableReferences(sql).empty()) {
     return SQLITE_OK;
   }
   return file->CheckIsComplete();

@@ -9,10 +9,14 @@
 #include <tuple>
 #include <vector>
 
+#include "backup/files/foreign_page_finder.h"
+#include "common/auth/user_table.h"
 #include "common/base/prng.h"
 #include "common/page/scratch.h"
 #include "compute-node/sql/shard/prepared_commit.h"
+#include "sql/request/database_settings.h"
 #include "sql/shard/own_tables.h"
+#include "sql/shard/shard_map.h"
 #include "sql/sqlite/page_one.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"
@@ -76,6 +80,21 @@ TEST_F(GrowthGuardTest, SmallCommitsStopAtThePageUntilItIsFreed) {
   Must("DELETE FROM t WHERE rowid = 1; INSERT INTO t VALUES('it still fits')");
   Put(PageNo(20), "");
   EXPECT_EQ(GrowTo(PageNo(30)), "");
+}
+
+TEST_F(GrowthGuardTest, AVolumeThatIsBeingImportedOnlyCountsItsObjects) {
+  Put(PageNo(backup::kImportNotePage), std::string(backup::kImportNote));
+  for (const char* sql :
+       {auth::kHasUserTable, kHasSettingsTable, shard::kHasMap,
+        "SELECT count(*) FROM main.sqlite_schema", "select COUNT( * )\nfrom main.sqlite_schema"}) {
+    EXPECT_EQ(client_.Run(sql).rows(), "0;") << sql;
+  }
+  for (const char* sql :
+       {"SELECT name FROM main.sqlite_schema", "SELECT count(*) FROM t",
+        "SELECT count(*) FROM main.sqlite_schema UNION SELECT name FROM sqlite_schema",
+        "CREATE TABLE t(a)"}) {
+    EXPECT_THAT(client_.Run(sql).message(), HasSubstr(backup::kImportIsUnfinished)) << sql;
+  }
 }
 
 TEST_F(GrowthGuardTest, APageThatIsAddedAndFreedWithoutAWriteCounts) {
