@@ -1,9 +1,7 @@
-// ScanTracker: which pages the scans of a connection will read next. Pure.
+// ScanTracker: predicts which pages the scans of a connection will read next. Pure.
 //
-// A scan reads the children of an interior page one after another, in either direction. Each miss
-// may begin one, so both neighbours of a missed page are expected. A scan that has met a few
-// expectations stays as far ahead as it has come, up to a window. Other reads do not disturb it.
-// Overflow chains and copies of the file have no tree, and are followed by number (read_ahead.h).
+// It is told of every page that SQLite reads, recognises scans of b-trees in either direction, and
+// returns the pages to prefetch. scan_tracker.cc explains how.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +16,11 @@ namespace sextant::sql {
 
 class ScanTracker {
  public:
+  // A scan prefetches up to twice `window` pages.
   explicit ScanTracker(uint64_t window = 64) : window_(window), by_number_(window) {}
 
-  // Returns the pages to fetch, which lie below `end`.
+  // `is_missing` means that the page is not cached. Returns the pages to fetch, which lie below
+  // `end`.
   std::vector<PageNo> BeforeRead(PageNo page, bool is_missing, PageNo end) {
     has_missed_ |= is_missing;
     ++reads_;
@@ -33,17 +33,17 @@ class ScanTracker {
   }
   // Whether the page of the last BeforeRead belongs to a scan.
   bool is_scanning() const { return is_scanning_; }
-  // Whether many pages were read since EndScans, and none was missing.
+  // Whether many pages were read since EndScans, and none was missing. Nothing is tracked then.
   bool is_idle() const { return !has_missed_ && reads_ > kTrackedHits; }
-  // Frees most of the memory.
+  // Forgets the scans at the end of a statement, and frees most of the memory.
   void EndScans();
 
  private:
   struct Scan {
-    TreePlace next;
-    int direction = 1;
-    uint64_t length = 0;  // It counts the pages so far. With 0, the scan continues `ended_`.
-    uint64_t ahead = 0;   // So many pages from `next` on are asked for.
+    TreePlace next;       // The scan is expected to read this child of its parent next.
+    int direction = 1;    // It is 1 for a scan to the right, and -1 for one to the left.
+    uint64_t length = 0;  // It counts the pages read. With 0, the scan would continue `ended_`.
+    uint64_t ahead = 0;   // It counts the pages from `next` on that are already requested.
   };
 
   // Tracking would cost a long statement a tenth of its time even if all its pages are cached.
@@ -57,10 +57,10 @@ class ScanTracker {
   const uint64_t window_;
   ReadAhead by_number_;
   RecentNodes nodes_{128};
-  std::unordered_map<uint64_t, Scan> expected_;  // by the next page
-  Scan ended_;                                   // It has read the last child of its parent.
-  int nodes_to_try_ = 0;             // So many interior pages may still be its next parent.
-  bool misses_next_parent_ = false;  // The next miss is taken for that page.
+  std::unordered_map<uint64_t, Scan> expected_;  // The key is the number of the next page.
+  Scan ended_;                                   // It has read its parent's last child.
+  int nodes_to_try_ = 0;                         // It counts down the guesses at its next parent.
+  bool misses_next_parent_ = false;  // The next unexpected miss is taken for that parent.
   bool is_scanning_ = false;
   uint64_t reads_ = 0;  // These two count from EndScans on.
   bool has_missed_ = false;
