@@ -38,9 +38,10 @@ class ShardedDatabase {
   // Begins a transaction with the write locks of all shards, and reads the map again. No shard is
   // prepared then. ABORTED: the map has other shards now.
   absl::Status LockAll();
-  // Of a query within that transaction, on shard 0.
+  // Runs `query` on shard 0, in the transaction of LockAll, and returns its one integer.
   absl::StatusOr<int64_t> LockedInteger(std::string query);
-  // Ends it by storing `map` on all its shards. DEADLINE_EXCEEDED: the outcome is unknown.
+  // Stores `map` on all its shards, and commits the transaction of LockAll. DEADLINE_EXCEEDED: the
+  // outcome is unknown.
   absl::Status CommitMap(const shard::ShardMap& map);
   void Unlock() { shards_.Rollback(); }
 
