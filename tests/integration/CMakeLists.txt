@@ -175,6 +175,10 @@ endforeach()
 foreach(name Revocation Release040)
   sextant_python_test(agent_access.${name} LONG USES load LABELS integration SCRIPT agent_access_test.py ${name} -v)
 endforeach()
+foreach(name IN ITEMS Tasks Release070 LockedOut)
+  sextant_python_test(unequal_machines.${name} LONG USES load LABELS integration
+                      SCRIPT unequal_machines_test.py ${name} -v)
+endforeach()
 sextant_python_test(adoption LONG USES load LABELS integration SCRIPT adoption_test.py -v)
 
 foreach(name IN ITEMS LostDisk DeadMachine)
