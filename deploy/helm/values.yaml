@@ -1,4 +1,5 @@
 # The settings of a cluster (docs/guides/kubernetes.md). A namespace holds one cluster.
+# Helm checks them against values.schema.json, and refuses unknown keys unless they begin with x-.
 
 image: sextant:local
 imagePullSecrets: []
@@ -19,6 +20,8 @@ agent:
     limits: {memory: 8Gi}
   # Every flag of a server has a variable (docs/reference/servers.md).
   env: {SEXTANT_SQL_TEMP_SPACE: 8GiB}
+  # They admit the pods to tainted hosts, such as [{key: database, operator: Exists}].
+  tolerations: []
 
 edge:
   disk: 1Gi
@@ -28,6 +31,10 @@ edge:
   env: {SEXTANT_SQL_TEMP_SPACE: 8GiB}
   # This secret is mounted at /secret, as for SEXTANT_FRONTEND_TLS_CERT.
   secret: ""
+  tolerations: []
+
+admin:
+  tolerations: []
 
 archive:
   # This claim of yours is mounted at /archive. It needs ReadWriteMany.

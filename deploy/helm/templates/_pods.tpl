@@ -1,10 +1,14 @@
 {{- /* These are the parts that all three kinds of pods share. */ -}}
 
+{{- /* It takes root, and the values of the pod's kind as own. */ -}}
 {{- define "sextant.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-{{- with .Values.imagePullSecrets }}
+{{- with .root.Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with (.own).tolerations }}
+tolerations: {{ toJson . }}
 {{- end }}
 securityContext:
   runAsNonRoot: true

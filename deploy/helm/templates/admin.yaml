@@ -14,7 +14,7 @@ spec:
     metadata:
       labels: {app: sextant, component: admin}
     spec:
-      {{- include "sextant.pod" . | nindent 6 }}
+      {{- include "sextant.pod" (dict "root" $ "own" $.Values.admin) | nindent 6 }}
       terminationGracePeriodSeconds: 1
       containers:
         - name: admin

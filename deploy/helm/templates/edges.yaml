@@ -16,7 +16,7 @@ spec:
     metadata:
       labels: {app: sextant, component: edge, zone: {{ $zone }}}
     spec:
-      {{- include "sextant.pod" $ | nindent 6 }}
+      {{- include "sextant.pod" (dict "root" $ "own" $.Values.edge) | nindent 6 }}
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

@@ -1,5 +1,11 @@
-{{- if ne (len .Values.zones) 3 }}{{ fail "zones must have exactly the keys az1, az2 and az3" }}{{ end }}
-{{- range $zone, $label := .Values.zones }}
+{{- $taken := dict }}
+{{- range $zone, $value := .Values.zones }}
+{{- /* A zone may be named 0, which a template takes for false. */}}
+{{- $label := has $value (list nil false) | ternary "" (toString $value) }}
+{{- if and $label (hasKey $taken $label) }}
+{{- fail (printf "zones.%s and zones.%s are both %q: name three different zones" (get $taken $label) $zone $label) }}
+{{- end }}
+{{- $_ := set $taken $label $zone }}
 ---
 # Each pod runs an agent, two storage nodes and its share of the compute nodes.
 apiVersion: apps/v1
@@ -19,7 +25,7 @@ spec:
     metadata:
       labels: {app: sextant, component: agent, zone: {{ $zone }}}
     spec:
-      {{- include "sextant.pod" $ | nindent 6 }}
+      {{- include "sextant.pod" (dict "root" $ "own" $.Values.agent) | nindent 6 }}
       terminationGracePeriodSeconds: 60
       {{- with $label }}
       nodeSelector: {topology.kubernetes.io/zone: {{ quote . }}}
