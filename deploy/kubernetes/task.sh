@@ -14,11 +14,13 @@
 # It uses the current context of kubectl, and the namespace in NAMESPACE, by default sextant.
 set -euo pipefail
 umask 077
+namespace=${NAMESPACE:-sextant}
 authority=(ca.pem ca-key.pem operator.pem)
 
 fail() { echo "task.sh: $*" >&2; exit 1; }
-k() { kubectl --namespace "${NAMESPACE:-sextant}" "$@"; }
+k() { kubectl --namespace "$namespace" "$@"; }
 admin() { k exec admin-0 --container admin -- "$@"; }
+connect_admin() { admin sextant cluster connect --join sextant --folder "$1"; }
 secret_of() { if [[ $1 == token ]]; then echo sextant-token; else echo sextant-admin; fi; }
 installed() { k get secret "$(secret_of "$1")" --output "jsonpath={.data.${1//./\\.}}" | base64 --decode; }
 
@@ -85,40 +87,51 @@ task_renew-token() {
   admin rm -r $folder
 }
 
-# The folder stays on the volume until the secrets have its files, so an interrupted step can be repeated.
+# The step changes the cluster and the folder together, and may stop at any point. So admin-0 works from that folder
+# until the secrets have its files, and the folder stays on the volume until the last step has succeeded.
 task_rotate() {
-  local folder=/data/rotation files
+  local folder=/data/rotation files status=0
   await_admin
   files=$(admin sh -c "mkdir -p -m 700 $folder; ls $folder")
-  if [[ $files != *cluster* ]]; then
-    copy_authority_to_admin $folder
-    admin sextant cluster connect --join sextant --folder $folder --dir $folder/cluster >/dev/null
-  fi
+  if [[ $files != *next* && $files != *replaced-* ]]; then copy_authority_to_admin $folder; fi
+  connect_admin $folder >/dev/null
   if [[ $# == 0 || $files == *next* || $files != *replaced-* ]]; then
-    admin sextant certificate rotate "$@" --dir $folder/cluster >/dev/null
+    admin sextant certificate rotate "$@" >/dev/null || status=$?
   fi
   store $folder "${authority[@]}"
-  if (($# > 0)); then admin rm -r $folder; fi
   k delete pod admin-0
   task_renew-token
+  connect_admin /tls >/dev/null
+  ((status == 0)) || fail "\`sextant certificate rotate\` failed with the error above. Correct its cause, and repeat this step"
+  if (($# > 0)); then admin rm -r $folder; fi
   echo "Run \`task.sh save-authority FOLDER\`, and give its ca.pem to all clients."
 }
 
+# Lists the pods that the StatefulSets should have, including those that do not exist yet.
+pods_of() { # selector
+  k get statefulsets --selector "app=sextant,$1" --no-headers --output custom-columns=:.metadata.name,:.spec.replicas |
+    awk '{ for (number = 0; number < $2; number++) print "pod/" $1 "-" number }'
+}
+
 task_wait() {
-  local set
+  local pods pod
   await_admin
-  for set in $(k get statefulsets --selector app=sextant,zone --output name); do
-    k wait "pod/${set#*/}-0" --for create --timeout 5m >/dev/null
-    k wait "pod/${set#*/}-0" --for 'jsonpath={.status.phase}=Running' --timeout 10m
+  pods=$(pods_of zone)
+  for pod in $pods; do
+    k wait "$pod" --for create --timeout 5m >/dev/null
+    k wait "$pod" --for 'jsonpath={.status.phase}=Running' --timeout 10m
   done
 }
 
 task_restart() {
-  local line
+  local line edges edge
   task_wait
   # The zones' pods of release 0.6.0 take their edges with them.
-  k wait pods --selector app=sextant,component=edge --for condition=Ready --timeout 5m ||
-    fail "an edge is not ready, so no pod was restarted. A new pod needs \`task.sh renew-token\`"
+  edges=$(pods_of component=edge)
+  for edge in $edges; do
+    k wait "$edge" --for condition=Ready --timeout 5m ||
+      fail "an edge is not ready, so no pod was restarted. A new pod needs \`task.sh renew-token\`"
+  done
   admin sextant cluster upgrade --timeout-ms 600000 --restart-with 'echo pod/{}' | while read -r line; do
     if [[ $line == pod/* ]]; then k delete "$line"; else echo "$line"; fi
   done
@@ -147,21 +160,43 @@ task_check() {
   return $status
 }
 
-# The claim template of a StatefulSet cannot change. Its pods run on, and the next set adopts them.
+# The claim template of a StatefulSet cannot change. So a copy of the live set replaces it, and adopts its running pods.
+# The copy is kept on the set's first claim meanwhile, where a repetition of the task finds it.
+resize_template() { # set, size
+  local claim=pvc/data-$1-0 copy owners
+  copy=$(k get statefulset "$1" --ignore-not-found --output json)
+  copy=${copy:-$(k get "$claim" --output 'jsonpath={.metadata.annotations.sextant-set}')}
+  [[ -n $copy ]] || return 0
+  # A new object has no version, and must not inherit the finalizer of a deletion that is in progress.
+  copy=$(k patch --local --filename - --output json --type json --patch '[
+    {"op": "add", "path": "/metadata/resourceVersion", "value": ""}, {"op": "add", "path": "/metadata/finalizers", "value": []},
+    {"op": "add", "path": "/spec/volumeClaimTemplates/0/spec/resources/requests/storage", "value": "'"$2"'"}]' <<<"$copy")
+  # The creator of an object owns all its fields, so Helm could change none unless the earlier owners are restored.
+  owners=$(k get "$claim" --output 'jsonpath={.metadata.annotations.sextant-owners}')
+  owners=${owners:-$(k get statefulset "$1" --show-managed-fields --output 'jsonpath={.metadata.managedFields}')}
+  k annotate --overwrite "$claim" "sextant-set=$copy" "sextant-owners=$owners" >/dev/null
+  k delete statefulset "$1" --cascade=orphan --ignore-not-found
+  # Without --raw, kubectl would record the whole copy as applied, and the next `apply` would reset `replicas`.
+  k create --raw "/apis/apps/v1/namespaces/$namespace/statefulsets" --filename - <<<"$copy" >/dev/null
+  k patch statefulset "$1" --type merge --patch "{\"metadata\":{\"managedFields\":${owners:-null}}}"
+  k annotate "$claim" sextant-set- sextant-owners- >/dev/null
+}
+
 task_grow-disks() {
   local claims claim
   claims=$(k get pvc --selector app=sextant,component=agent --output name)
   for claim in $claims; do k patch "$claim" --patch "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"$1\"}}}}"; done
-  k delete statefulsets --selector app=sextant,component=agent --cascade=orphan
+  for claim in $claims; do
+    if [[ $claim =~ /data-(.*)-0$ ]]; then resize_template "${BASH_REMATCH[1]}" "$1"; fi
+  done
 }
 
+# The claim disappears with its pod, and the StatefulSet then creates both again.
 task_move-admin() {
-  k scale statefulset admin --replicas 0
+  k delete pvc data-admin-0 --ignore-not-found --wait=false
   k delete pod admin-0 --force --ignore-not-found
-  k delete pvc data-admin-0 --ignore-not-found
-  k scale statefulset admin --replicas 1
   await_admin
-  admin sextant cluster connect --join sextant --folder /tls
+  connect_admin /tls
 }
 
 case "${1:-}:$#:${2:-}" in

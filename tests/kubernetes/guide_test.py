@@ -9,8 +9,11 @@ import os
 import sys
 
 from harness import Case, Sandbox, main, wait_until
-from installation import SETTINGS, Installation
+from installation import SETTINGS, Installation, commands
 from load import NAMESPACE, Load
+
+APPLY = "kubectl apply -k deploy/kubernetes"
+HELM = commands("With Helm").strip()
 
 
 class GuideTest(Case):
@@ -35,6 +38,8 @@ class GuideTest(Case):
         cluster.shell("sextant token create --folder release/tls; kubectl apply -k release")
         cluster.shell("deploy/kubernetes/task.sh wait")
         cluster.admin("cluster init --join sextant --folder /tls")
+        cluster.shell("kubectl -n sextant scale statefulset az1 --replicas 2")
+        wait_until(lambda: cluster.ready("agent") == 4, "the added pod", timeout=300)
         cluster.admin("token revoke")  # The token of a real installation has expired.
         load = Load(cluster, "release/tls")
         claims, authority = self.identities("pvc"), self.authority()
@@ -49,6 +54,7 @@ class GuideTest(Case):
             cluster.shell("""rm -r release/tls; deploy/kubernetes/task.sh save-authority release/tls
                 kubectl apply -k release; deploy/kubernetes/task.sh restart""")
         self.assertEqual({each["version"] for each in self.machines() if "edge" not in each["name"]}, {"0.6.0"})
+        self.assertEqual(cluster.replicas()["az1"], 2)
         self.assertLessEqual(claims.items(), self.identities("pvc").items())
         self.assertEqual((self.authority(), load.lost()), (authority, set()))
 
@@ -56,14 +62,39 @@ class GuideTest(Case):
         cluster = self.cluster
         cluster.guide("Install")
         self.load = Load(cluster, "deploy/kubernetes/tls")
+        self.add_machines()
+        replicas = cluster.replicas()
         for step in (self.install_again, self.refuse_eviction, self.drain_every_host, self.lose_every_zone,
-                     self.scale, self.rotate, self.archive, self.enlarge_disks, self.delete_and_apply):
+                     self.move_admin, self.lose_a_disk, self.rotate, self.let_a_locked_out_pod_in, self.archive,
+                     self.enlarge_disks, self.delete_and_apply, self.enlarge_disks_with_helm):
             cluster.await_ready()
             step()
-            self.assertEqual(self.load.lost(), set(), step.__name__)
+            self.assertEqual((cluster.replicas(), self.load.lost()), (replicas, set()), step.__name__)
+        self.remove_machines()
+        self.assertEqual(self.load.lost(), set())
         self.assertIn("storage node serves", cluster.guide("Logs and metrics"))
-        cluster.guide("Remove the cluster", 1)
+        cluster.guide("Remove the cluster", 2)
         self.assertEqual(cluster.get("pvc"), {})
+
+    def add_machines(self):
+        """It takes the zone with the most hosts, because the only host of two pods cannot be drained."""
+        zones = list(self.cluster.zones().values())
+        self.scaled = max(("az1", "az2", "az3"), key=lambda name: zones.count(self.zone_of(name + "-0")))
+        for name in self.scaled, self.scaled + "-edge":
+            self.cluster.guide("Add and remove machines", instead={"az1": name})
+        self.cluster.shell("deploy/kubernetes/task.sh wait")
+        pods = self.cluster.get("pods")
+        self.assertEqual([pods[self.scaled + end]["status"]["phase"] for end in ("-1", "-edge-1")], ["Running"] * 2)
+
+    def remove_machines(self):
+        edge = self.scaled + "-edge"
+        for name in self.scaled, edge:
+            self.cluster.await_ready()
+            self.cluster.guide("Add and remove machines", 1, {"az1": name})
+        # A zone may also have no edge.
+        self.cluster.guide("Add and remove machines", 1,
+                           {"az1-1": edge + "-0", "az1 --replicas 1": edge + " --replicas 0"})
+        self.cluster.shell("deploy/kubernetes/task.sh wait")
 
     def install_again(self):
         authority = self.authority()
@@ -77,7 +108,7 @@ class GuideTest(Case):
         evict = "kubectl create --raw '/api/v1/namespaces/sextant/pods/az2-0/eviction?dryRun=All' -f -"
         self.until(lambda: self.cluster.shell(evict, False, eviction).returncode, 0)
         self.cluster.admin("node stop az1-0-a")
-        self.cluster.await_ready(agents=0)
+        wait_until(lambda: self.cluster.ready("agent") == 0, "unready pods", timeout=300)
         self.until_in("disruption budget", lambda: self.cluster.shell(evict, False, eviction).stderr)
         self.load.await_commits()
         self.cluster.admin("node start az1-0-a")
@@ -120,10 +151,21 @@ class GuideTest(Case):
             self.assertLess(self.load.pause, 15 if has_writer else 10)
             self.cluster.await_ready()
 
-    def scale(self):
-        self.cluster.guide("Add and remove machines")
-        self.cluster.await_ready(agents=4)
-        self.cluster.guide("Add and remove machines", 1)
+    def move_admin(self):
+        claim = self.identities("pvc")["data-admin-0"]
+        self.cluster.shell("kubectl -n sextant scale statefulset admin --replicas 2")
+        self.cluster.interrupt("move-admin", "delete pvc")
+        self.cluster.shell("deploy/kubernetes/task.sh move-admin")
+        self.assertNotEqual(self.identities("pvc")["data-admin-0"], claim)
+        self.assertEqual(self.cluster.replicas()["admin"], 2)
+        self.cluster.shell("kubectl -n sextant scale statefulset admin --replicas 1")
+
+    def lose_a_disk(self):
+        claim = self.identities("pvc")["data-az1-0"]
+        self.cluster.guide("A lost host or zone", 1)
+        self.cluster.await_ready()
+        self.assertNotEqual(self.identities("pvc")["data-az1-0"], claim)
+        self.cluster.shell(commands("Install").splitlines()[-1])
 
     def rotate(self):
         authority = self.authority()
@@ -133,6 +175,30 @@ class GuideTest(Case):
             self.cluster.guide("Replace the authority", 1)
         self.load.start("deploy/kubernetes/tls-new")
         self.assertNotEqual(self.authority(), authority)
+
+    def let_a_locked_out_pod_in(self):
+        """Makes the state that release 0.7.0 left, in which the secrets and one pod have a dropped authority."""
+        cluster, authority = self.cluster, self.authority()
+        edge, admin = "kubectl -n sextant exec az1-edge-0 --", "kubectl -n sextant exec admin-0 --"
+        cluster.shell(f"""deploy/kubernetes/task.sh rotate; deploy/kubernetes/task.sh save-authority tls-both
+            {edge} cp -a /data/agent/tls /data/old; {admin} cp -a /data/rotation/next /data/next""")
+        self.load.start("tls-both")
+        cluster.interrupt("rotate --finish", "certificate rotate")
+        self.assertEqual(self.authority(), authority)
+        self.assertIn("az1-edge-0", [machine["name"] for machine in self.machines()])
+        cluster.shell(f"""{admin} mv /data/next /data/rotation/next
+            {edge} cp /data/old/machine.pem /data/old/ca.pem /data/agent/tls
+            kubectl -n sextant delete pod az1-edge-0; deploy/kubernetes/task.sh wait""")
+
+        failed = cluster.shell("deploy/kubernetes/task.sh rotate --finish", False)
+        print(failed.stderr, flush=True)
+        self.assertEqual(failed.returncode, 1)
+        self.assertIn("az1-edge-0", failed.stderr)
+        self.assertNotEqual(self.authority(), authority)
+        cluster.admin("sql -e 'SELECT count(*) FROM load_rows'")
+        cluster.guide("A pod that is locked out")
+        cluster.shell("deploy/kubernetes/task.sh rotate --finish")
+        cluster.await_ready()
 
     def archive(self):
         self.assertIn("does not see what", self.cluster.admin("backup start --to /data/archive", False).stderr)
@@ -145,20 +211,31 @@ class GuideTest(Case):
             self.cluster.guide("Restart and upgrade")
         self.assertIn("the cluster is archived", self.cluster.guide("Archive"))
 
-    def enlarge_disks(self):
-        pods = self.identities("pods")
-        self.cluster.check_out(disk="200Gi", archive="archive")
-        self.cluster.guide("Enlarge the disks")
-        self.assertEqual(self.cluster.get("pvc")["data-az3-0"]["spec"]["resources"]["requests"]["storage"], "200Gi")
+    def enlarge_disks(self, size="200Gi", apply=APPLY):
+        cluster, pods = self.cluster, self.identities("pods")
+        cluster.shell(f"kubectl -n sextant annotate statefulset az1 note={size} --overwrite")
+        cluster.check_out(disk=size, archive="archive")
+        for words in "annotate --overwrite", "delete statefulset", "create", f"delete statefulset {self.scaled}":
+            cluster.interrupt("grow-disks " + size, words)
+        cluster.guide("Enlarge the disks", instead={"200Gi": size, APPLY: apply})
+        sets = cluster.get("statefulsets -l component=agent")
+        claims = [*cluster.get("pvc -l component=agent").values(),
+                  *(found["spec"]["volumeClaimTemplates"][0] for found in sets.values())]
+        self.assertEqual([claim["spec"]["resources"]["requests"]["storage"] for claim in claims], [size] * 7)
+        self.assertEqual(sets["az1"]["metadata"]["annotations"]["note"], size)
+        self.until(lambda: [found["status"].get("readyReplicas") == found["spec"]["replicas"]
+                            for found in cluster.get("statefulsets -l component=agent").values()], [True] * 3)
         self.assertEqual(self.identities("pods"), pods)
+
+    def enlarge_disks_with_helm(self):
+        self.enlarge_disks("300Gi", HELM)
 
     def delete_and_apply(self):
         kept = self.identities("pvc,secrets -l owner!=helm")
-        for apply in (lambda: self.cluster.shell("kubectl apply -k deploy/kubernetes"),
-                      lambda: self.cluster.guide("With Helm")):
+        for apply in APPLY, HELM:
             self.cluster.guide("Remove the cluster")
             self.until(lambda: list(self.cluster.get("pods")), [])
-            apply()
+            self.cluster.guide("Remove the cluster", 1, {APPLY: apply})
             self.cluster.await_ready()
         self.assertEqual(self.identities("pvc,secrets -l owner!=helm"), kept)
 

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,11 @@ from harness import BIN, ROOT, Result, run, wait_until
 SETTINGS = ("KUBE_CONTEXT", "KUBE_IMAGE", "KUBE_OLD_IMAGE", "KUBE_POWER", "KUBE_SHARED_CLASS")
 STEP_SECONDS = 900
 RELEASE = "ad489f3"
+
+
+def commands(heading: str, block: int = 0) -> str:
+    section = (ROOT / "docs/guides/kubernetes.md").read_text().split(f"# {heading}\n")[1].split("\n#")[0]
+    return str(re.findall(r"(?m)(?:^    .*\n)+", section)[block])
 
 
 class Installation:
@@ -29,11 +35,20 @@ class Installation:
         return run("bash", "-euo", "pipefail", "-c", script, env=self.env | variables, cwd=self.folder, check=check,
                    stdin=stdin, timeout=STEP_SECONDS)
 
-    def guide(self, heading: str, block: int = 0, **variables: str) -> str:
-        """Runs a block of commands as the guide prints it."""
+    def guide(self, heading: str, block: int = 0, instead: dict[str, str] | None = None, **variables: str) -> str:
+        """Runs a block of commands as the guide prints it, except for the examples that `instead` replaces."""
         print(f"--- {heading} {' '.join(variables.values())}", flush=True)
-        section = (ROOT / "docs/guides/kubernetes.md").read_text().split(f"# {heading}\n")[1].split("\n#")[0]
-        return self.shell(re.findall(r"(?m)(?:^    .*\n)+", section)[block], True, "", **variables).stdout
+        script = commands(heading, block)
+        for example, own in (instead or {}).items():
+            script = script.replace(example, own)
+        return self.shell(script, True, "", **variables).stdout
+
+    def interrupt(self, task: str, after: str) -> None:
+        """Kills task.sh when the first call of kubectl with these words has returned."""
+        print(f"--- {task} is interrupted after {after}", flush=True)
+        done = self.shell(f"""kubectl() {{ command kubectl "$@" || return; [[ $* != *"$AFTER"* ]] || kill -9 $$; }}
+            export -f kubectl; deploy/kubernetes/task.sh {task} || exit""", False, AFTER=after)
+        assert done.returncode == 128 + signal.SIGKILL, done.stderr
 
     def admin(self, words: str, check: bool = True) -> Result:
         return self.shell("kubectl -n sextant exec admin-0 -- sextant " + words, check)
@@ -47,8 +62,14 @@ class Installation:
                    for pod in self.get("pods -l component=" + component).values()
                    if "deletionTimestamp" not in pod["metadata"] for condition in pod["status"].get("conditions", []))
 
-    def await_ready(self, agents: int = 3, edges: int = 3) -> None:
-        wait_until(lambda: (self.ready("agent"), self.ready("edge")) == (agents, edges), "ready pods", timeout=300)
+    def replicas(self) -> dict[str, int]:
+        return {name: found["spec"]["replicas"] for name, found in self.get("statefulsets").items()}
+
+    def await_ready(self) -> None:
+        """Waits until each StatefulSet of the zones and of the edges has all its pods ready."""
+        replicas = self.replicas()
+        wanted = [sum(replicas[f"az{zone}{suffix}"] for zone in (1, 2, 3)) for suffix in ("", "-edge")]
+        wait_until(lambda: [self.ready("agent"), self.ready("edge")] == wanted, "ready pods", timeout=300)
 
     def zones(self) -> dict[str, str]:
         """Returns the zone of each host."""
@@ -66,6 +87,7 @@ class Installation:
         path = self.folder / "deploy/helm/values.yaml"
         values = yaml.safe_load(path.read_text())
         values["image"], values["agent"]["disk"], values["archive"]["claim"] = os.environ["KUBE_IMAGE"], disk, archive
+        values["agent"]["tolerations"] = [{"key": "disk", "value": disk}]  # A new size also changes the pods' template.
         values["agent"]["resources"]["requests"] = {"cpu": "500m", "memory": "1Gi"}
         path.write_text(yaml.safe_dump(values))
         self.shell("deploy/helm/render.sh")
