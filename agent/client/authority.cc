@@ -247,8 +247,10 @@ absl::Status FinishRotation(const Rotation& rotation) {
   RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca.pem", next.front() + old, file::kPublic));
   // Each machine now deletes the old key, and wants a certificate of the first authority.
   RETURN_IF_ERROR(TrustEverywhere(rotation, next.front() + old));
-  for (const RemoteCluster* region : rotation.regions)
-    RETURN_IF_ERROR(GiveKey(*authority, *region));
+  for (RemoteCluster* region : rotation.regions) {
+    const auto give_key = [&] { return GiveKey(*authority, *region); };
+    RETURN_IF_ERROR(region->Await(rotation.deadline, give_key, rotation.progress));
+  }
   RETURN_IF_ERROR(
       AwaitEachMachine(rotation, std::bind_front(CheckHasRenewed, folder + "/next/ca.pem")));
   RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca.pem", next.front(), file::kPublic));
