@@ -2,7 +2,9 @@
 #include "tests/simulation/worlds/shared_disk_drill.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -26,6 +28,7 @@ class SharedDisks {
   static constexpr uint64_t kUnit = WorldCluster::kRoomKept;
   static constexpr volume::Geometry kGeometry{.page_bytes = 512, .pages_per_pg = 4, .pg_count = 1};
   static constexpr uint64_t kProtected = protocol::ProtectedLogBytes(kUnit);
+  static constexpr absl::Duration kTimeToObey = absl::Milliseconds(600);
   static constexpr size_t kBusy = 0, kNearlyIdle = 1, kQuiet = 2;
 
   // From the cheaper loss to the dearer.
@@ -36,13 +39,13 @@ class SharedDisks {
     Lsn held;
     std::unique_ptr<compute::ReadView> snapshot;
     uint64_t bytes = 0;  // of the held log on one disk, when it last had its hold
-    bool has_ended = false;
+    std::optional<Instant> ended_at;
   };
 
   void Commit(Tenant* tenant);
   void Hold(Tenant* tenant);
   void Judge();
-  static bool IsBetterToEnd(const Tenant& other, const Tenant& ended);
+  static bool IsBetterToEnd(const Tenant& ended, const Tenant& other);
   uint64_t HeldBytes(const Tenant& tenant) const;
 
   Sim& sim_;
@@ -65,6 +68,7 @@ SharedDisks::SharedDisks(Sim* sim) : sim_(*sim) {
         StorageHost::World{&sim_, &nobody_, &network_, &streams_, &storage_plan_, &storage_}, node,
         volume::Member{Text("storage", node), Text("az", node / 2)}));
     nodes.push_back(storage_.back().get());
+    nodes.back()->disk().plan.capacity = 100 * kUnit;
   }
   const NodeLink::World links{&sim_, &nobody_, &network_, &streams_, &compute_plan_};
   for (ComputeNo node = 0; node < kComputes; ++node) {
@@ -124,25 +128,27 @@ uint64_t SharedDisks::HeldBytes(const Tenant& tenant) const {
   return bytes;
 }
 
-bool SharedDisks::IsBetterToEnd(const Tenant& other, const Tenant& ended) {
-  if (other.host->writer()->pgmrpl() > other.held || other.bytes < 2 * kProtected) return false;
+bool SharedDisks::IsBetterToEnd(const Tenant& ended, const Tenant& other) {
+  if (other.ended_at || other.bytes < 2 * kProtected) return false;
   return other.loss == ended.loss ? other.bytes > 2 * ended.bytes : other.loss < ended.loss;
 }
 
+// Each writer obeys the same plan at a tick of its own, so a better hold may end a little later.
 void SharedDisks::Judge() {
+  const Instant now = sim_.loop.now();
   for (Tenant& tenant : tenants_) {
-    if (tenant.held == Lsn() || tenant.has_ended) continue;
-    tenant.has_ended = tenant.host->writer()->pgmrpl() > tenant.held;
-    if (!tenant.has_ended) {
+    if (tenant.held == Lsn()) continue;
+    if (tenant.ended_at && now - *tenant.ended_at >= kTimeToObey &&
+        std::ranges::any_of(tenants_, std::bind_front(IsBetterToEnd, std::cref(tenant))))
+      sim_.Violate("W5", "a hold of ", tenant.bytes, " bytes has ended before a better one");
+    if (tenant.ended_at) continue;
+    if (tenant.host->writer()->pgmrpl() <= tenant.held) {
       tenant.bytes = HeldBytes(tenant);
       continue;
     }
+    tenant.ended_at = now;
     if (tenant.bytes < kProtected)
       sim_.Violate("W5", "a hold has ended that kept only ", tenant.bytes, " bytes");
-    for (const Tenant& other : tenants_) {
-      if (IsBetterToEnd(other, tenant))
-        sim_.Violate("W5", "a hold of ", tenant.bytes, " bytes has ended before a better one");
-    }
     // A lost consumer holds the newer log, but its keeper no longer names it.
     if (tenant.loss == Loss::kConsumer)
       tenant.host->Do([&tenant] { tenant.host->volume().KeepForConsumers(tenant.held); });
@@ -161,7 +167,7 @@ void SharedDisks::Drill() {
   for (const auto& host : storage_) host->disk().plan.capacity = capacity;
   for (uint64_t bytes = 0; bytes < capacity; bytes += kGeometry.page_bytes)
     Commit(&tenants_[kBusy]);
-  if (!sim_.loop.is_stopped() && !tenants_[kBusy].has_ended)
+  if (!sim_.loop.is_stopped() && !tenants_[kBusy].ended_at)
     sim_.Violate("W4", "the busy volume's hold has outlasted the whole disk");
 }
 
