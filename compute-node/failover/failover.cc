@@ -19,8 +19,8 @@
 // 4. Claim. The driver opens the volume. The other readers see the new epoch, and start over.
 //
 // Invariants:
-// - At most one poll of each node is in flight. A node's answer counts until a later poll has
-//   ended, so a slow node still counts towards a quorum.
+// - At most one poll of each node is in flight. While a node is polled, its answer counts until a
+//   later poll has ended, so a slow node still counts towards a quorum.
 // - A claim rests only on polls that were sent during the current survey. After the whole machine
 //   has slept, the first answers show a long silence although the writer is well. The second round
 //   of polls lets it be heard first.
@@ -56,7 +56,7 @@ constexpr uint32_t kGroupsPerOpening = 512;
 constexpr int kTimesOfPenalty = 7;
 // A node whose takeover has not helped leaves the role to each living successor for this multiple
 // of T. The time does not grow with each failure. Only another takeover shows whether the fault has
-// ended for this node, and commits must resume within 15 s of that end.
+// ended for this node, and commits must resume soon after that: within 15 s at the default T.
 constexpr int kTimesForSuccessor = 6;
 // After kMissesBeforeSearch polls without a write quorum, a poll goes to all storage nodes. From
 // then on, one poll in kRoundsPerSearch does.
@@ -285,7 +285,8 @@ bool Failover::MayClaim(const Survey& survey, Instant now) const {
   bool is_living = is_heard;
   for (const ComputeNodeWord& other : Others(survey)) {
     const Standing standing = other.standing;
-    // A late node may be the writer or a better reader. It gets one turn to answer, and no veto.
+    // A late node may be the writer or a better reader. It always gets one turn to answer, and
+    // more only from TimeGivenTo.
     if (standing == Standing::kLate && now - survey.began_at < options_.after / kTurn) return false;
     // Another region has become the primary, so no node of this region could commit either.
     if (standing == Standing::kReplaced) return false;
@@ -303,8 +304,8 @@ bool Failover::MayClaim(const Survey& survey, Instant now) const {
 }
 
 // The time for which `other` may send no heartbeat before it is replaced. Only a node that may be a
-// healthy writer, or about to become one, gets more than T. The time is finite because a node's own
-// report does not show that the storage nodes can hear it.
+// healthy writer, or about to become one, gets more than T. Once there is a volume, the time is
+// finite, because a node's own report does not show that the storage nodes can hear it.
 absl::Duration Failover::TimeGivenTo(const ComputeNodeWord& other, const Survey& survey) const {
   const absl::Duration time = kTimesForWriter * options_.after;
   const uint32_t more = view_.pg_count / kGroupsPerOpening;
@@ -327,7 +328,8 @@ absl::Duration Failover::TimeGivenTo(const ComputeNodeWord& other, const Survey&
 // by the lowest priority, then by the highest VDL, and then by name.
 //
 // A node that has just lost the role adds two turns for every other reader, which puts it behind
-// them all. Each reader thus gets a try against a fault that only a writer notices.
+// them, up to the limit on the wait. Each reader thus gets a try against a fault that only a writer
+// notices.
 int Failover::TurnsBefore(const Survey& survey, Instant now) const {
   const bool goes_last =
       options_.has_lost_role && now - *started_at_ < kTimesOfPenalty * options_.after;

@@ -2,6 +2,7 @@
 //
 // One rule decides whether a table is worth a rewrite: a share of its bytes is dead (FindTables).
 // Each table carries a sample of its keys, so that share is estimated without reading the table.
+// One that an earlier release wrote has none, and is rewritten if a drop or an erasure touches it.
 // All other state only says when and where to look, because a search costs a lookup for each
 // sampled key. The store reports drops and erasures, and a step searches the tables that they
 // touch.
@@ -12,8 +13,8 @@
 //
 // Invariants:
 // - A rewrite drops only keys that stay dead after a crash. A key that cannot be judged is kept.
-// - The reports are hints in memory. After a start, the remaining work is found from the segments'
-//   states and from the tables, so a crash only postpones it.
+// - The reports are hints in memory. After a start, dropped segments and erased pages are found
+//   again from the segments' states and the tables. Replaced versions wait for a compaction then.
 // - A rewrite begins only while its result fits the space for background work, and no compaction
 //   runs that could need the same space.
 #include "storage-node/store/space_reclaimer.h"
@@ -119,11 +120,12 @@ SpaceReclaimer::SpaceReclaimer(Store store)
 
 void SpaceReclaimer::SegmentDropped(SegmentId segment) {
   Extend(&emptied_, segment, PageNo(0), PageNo(UINT64_MAX));
-  store_.room->ReleaseLogsSoon();
+  store_.room->ReleaseLogsSoon();  // RocksDB's write-ahead logs may still have its batches.
   task_.WakeNow();
 }
 
-// Pages that are erased before their first round have no version to drop, but their log has space.
+// A page that is erased before collection has ever stored it has no version to drop, but its log
+// takes space.
 void SpaceReclaimer::LogCollected() {
   const bool is_erasure = has_zeros_.exchange(false);
   if (is_erasure) is_erasing_ = true;
@@ -283,8 +285,8 @@ bool SpaceReclaimer::ReclaimLog(bool takes_all) {
   }
   takes_all |= store_.room->left() < std::min(4 * dead, kRoomToWait);
   if ((takes_all ? dead : dropped) < BytesWorthReclaiming(store_.db, store_.log)) return true;
-  // The states are read again when a rewrite has its input. A segment that is made again later has
-  // no batch in that, so nothing of it is taken for dropped.
+  // The states are read again once a rewrite has fixed its input. A dropped segment that is created
+  // again after that has no new batch in this table, so none is taken for dropped.
   const SkipKeys skip = [this, &beginnings](const rocksdb::Slice& key) {
     if (!beginnings.has_value()) beginnings = BeginningsOf(store_.states());
     return SkipDeadLog(*beginnings, key);
@@ -312,7 +314,8 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
     for (const rocksdb::SstFileMetaData& file : level.files) {
       const bool is_suspect = search.is_suspect(file);
       if (task_.is_stopping() || (!is_suspect && !search.is_everywhere)) continue;
-      // A table that has gone meanwhile is listed too: its rewrite fails, and the search repeats.
+      // A suspect table that has gone meanwhile is listed: its rewrite fails, and the search
+      // repeats.
       const auto found = properties.find(file.db_path + file.name);
       const std::optional<uint64_t> dead =
           found == properties.end() ? std::nullopt : EstimateSkippedBytes(*found->second, skip);
@@ -340,7 +343,7 @@ bool SpaceReclaimer::Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& t
     store_.db->GetIntProperty(rocksdb::DB::Properties::kNumRunningCompactions, &others);
     return others == 0 && store_.room->CheckUpkeep(written).ok();
   });
-  shift.Rest();
+  shift.Rest();  // The scheduler pauses background work in proportion to the time that it took.
   return !MayPassLater(status);
 }
 

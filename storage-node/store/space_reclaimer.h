@@ -50,9 +50,9 @@ class SpaceReclaimer {
   // Both after the write is durable.
   void SegmentDropped(SegmentId segment);
   void LogCollected();
-  // A round of collection writes its versions, of which this one has only zeros. It then lets the
-  // older ones go, which had about `bytes`.
+  // Collection turns a segment's log into page versions, in rounds. This version has only zeros.
   void PageErased(SegmentId segment, PageNo page, const page::PageImage& zeros);
+  // The round has ended, and no read needs the older versions any more. They had about `bytes`.
   void VersionsReplaced(SegmentId segment, uint64_t bytes);
 
  private:
@@ -88,7 +88,7 @@ class SpaceReclaimer {
   Emptied emptied_;   // These have dead versions, and no search has covered them yet.
   std::atomic<uint64_t> replaced_bytes_;   // of versions, since all tables were looked at
   std::atomic<uint64_t> erased_bytes_{0};  // since the node last rested
-  std::atomic<int> quiet_steps_{0};        // since versions were last replaced
+  std::atomic<int> quiet_steps_{0};        // since the last round, while the database has shrunk
   std::atomic<bool> is_erasing_{false};    // since the last step began
   std::atomic<bool> has_zeros_{false};     // were written since the log was last collected
   // Of the task's thread.
