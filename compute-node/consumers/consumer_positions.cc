@@ -117,6 +117,7 @@ std::optional<Lsn> ConsumerPositions::KeptFrom() const {
 
 std::map<std::string, Lsn> ConsumerPositions::NamedHolds(Lsn floor) const {
   std::map<std::string, Lsn> holds;
+  if (!last_files_.empty()) holds[""] = last_files_.begin()->first;
   for (const auto& [name, named] : named_) {
     if (named.now.position.sent >= floor) holds[name] = named.now.position.unconfirmed;
   }

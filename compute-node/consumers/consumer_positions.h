@@ -54,7 +54,7 @@ class ConsumerPositions {
   // was added to its end.
   void Expire(Lsn floor, absl::Time now, bool has_all);
   std::optional<Lsn> KeptFrom() const;
-  // What each named consumer keeps, unless it is lost below `floor`.
+  // What each consumer keeps, unless it is lost below `floor`. Those without a name share "".
   std::map<std::string, Lsn> NamedHolds(Lsn floor) const;
   bool has_named() const { return !named_.empty(); }
   bool HasNamed(const std::string& name) const { return named_.contains(name); }

@@ -54,7 +54,9 @@ std::multimap<Lsn, std::string> ReadHolds::Holders() const {
   const auto add = [&](std::optional<Lsn> hold, std::string holder) {
     if (hold) holders.emplace(std::max(*hold, kept), std::move(holder));
   };
-  for (const auto& [name, lsn] : named_consumers_) add(lsn, "the consumer " + name);
+  for (const auto& [name, lsn] : named_consumers_) {
+    if (!name.empty()) add(lsn, "the consumer " + name);
+  }
   if (holders.empty() || for_consumers_ < holders.begin()->first)
     add(for_consumers_, "the consumer that is furthest behind");
   add(points_.LowestOfArchive(), "the archive");
@@ -90,8 +92,7 @@ protocol::HoldStarts ReadHolds::Starts(Instant now) const {
       archive, archive};
   for (const Lsn point : points_.RenewedWithin(state_.options().retain, now))
     starts.work_from = std::min(starts.work_from, point);
-  // A consumer below PGMRPL is lost already, and has nothing more to lose.
-  if (for_consumers_ >= kept) starts.final_from = std::min(starts.final_from, *for_consumers_);
+  // A lost consumer is not among these. It holds newer log, but has nothing more to lose.
   for (const auto& [name, lsn] : named_consumers_) {
     starts.final_from = std::min(starts.final_from, lsn);
     if (name.starts_with(volume::kBranchHoldPrefix))

@@ -27,8 +27,8 @@ constexpr uint64_t kLargeDiskBytes = 4ull << 30;
 // A quota that leaves the first amount is forgotten. Below the second, holds of reads may soon end.
 constexpr uint64_t kAmpleQuotaBytes = 1ull << 30, kNearQuotaBytes = 384ull << 20;
 constexpr uint64_t kProbeStepBytes = 4ull << 20;
-constexpr absl::Duration kCountInterval = absl::Milliseconds(200),
-                         kMeasureInterval = absl::Seconds(2);
+constexpr absl::Duration kCountInterval = absl::Milliseconds(200);
+constexpr absl::Duration kNearInterval = absl::Seconds(2), kFarInterval = absl::Seconds(30);
 // A write counts as refused after one second, and fails after two.
 constexpr absl::Duration kRetryDelay = absl::Milliseconds(20);
 constexpr int kRefusalsToBelieve = 50, kRefusalsToFail = 100;
@@ -115,9 +115,14 @@ void FreeSpace::HoldReserve() {
   const uint64_t bytes = options_.disk_reserve_bytes;
   if (quota_ != kNoQuota || DiskBytes() < kLargeDiskBytes + bytes) return;
   absl::StatusOr<file::File> reserve = file::OpenScratch(options_.directory);
-  if (!reserve.ok() || fallocate(reserve->fd(), 0, 0, static_cast<off_t>(bytes)) != 0) return;
-  const std::lock_guard lock(reserve_mutex_);
-  reserve_ = *std::move(reserve);
+  if (!reserve.ok()) return;
+  if (fallocate(reserve->fd(), 0, 0, static_cast<off_t>(bytes)) == 0) {
+    const std::lock_guard lock(reserve_mutex_);
+    reserve_ = *std::move(reserve);
+  } else if (errno == EDQUOT || errno == ENOSPC) {
+    *reserve = {};
+    NoteQuota();  // The disk has the space, so the node has started close to a quota.
+  }
 }
 
 void FreeSpace::WatchQuota() {
@@ -150,13 +155,13 @@ absl::Duration FreeSpace::Step() {
   left_by_others_ = std::max(left_by_others_, left_before);
   const bool have_others_written = left_by_others_ - left_before > free / 8 + kProbeStepBytes;
   const Instant began = run::Now();
-  if (!have_others_written && (free >= kNearQuotaBytes || began < measure_at_))
-    return kCountInterval;
+  const absl::Duration interval = free < kNearQuotaBytes ? kNearInterval : kFarInterval;
+  if (!have_others_written && began < rested_at_ + interval) return kCountInterval;
 
   const uint64_t measured = Probe();
   // Where the file has to be written, measuring takes only a small share of the time.
-  measure_at_ = run::Now() + std::max(kMeasureInterval, 20 * (run::Now() - began));
-  if (measured == kNoQuota) {
+  rested_at_ = began + 20 * (run::Now() - began);
+  if (measured >= kAmpleQuotaBytes) {
     quota_ = kNoQuota;
     left_by_others_ = 0;
     HoldReserve();
@@ -168,7 +173,7 @@ absl::Duration FreeSpace::Step() {
   return kCountInterval;
 }
 
-// Returns how much a scratch file can take. It leaves half of the disk to others.
+// Returns how much a scratch file can take at least. It leaves half of the disk to others.
 uint64_t FreeSpace::Probe() {
   const uint64_t enough = std::min(kAmpleQuotaBytes, DiskBytes() / 2);
   absl::StatusOr<file::File> scratch = file::OpenScratch(options_.directory);
@@ -181,7 +186,7 @@ uint64_t FreeSpace::Probe() {
   // Some file systems would free the space of a closed file only later.
   scratch->Truncate(0).IgnoreError();
   probed_ = 0;
-  return bytes < enough ? bytes : kNoQuota;
+  return bytes;
 }
 
 }  // namespace sextant::storage

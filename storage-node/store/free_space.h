@@ -6,7 +6,7 @@
 // write that stays refused, and from then on counts its own files against it.
 //
 // Other files may share the quota, and it may be raised. The node therefore measures it again, by
-// filling a scratch file, when it seems near or when others have taken much of the disk. That uses
+// filling a scratch file, from time to time and when others have taken much of the disk. That uses
 // the quota up for a moment, so a refused write of any node is repeated before it counts.
 //
 // Two files hold space. The ballast is small and outlasts a restart, so that a store can open on a
@@ -67,8 +67,8 @@ class FreeSpace final : public file::QuotaHandler {
   std::atomic<uint64_t> probed_ = 0;  // The scratch file has this size now.
   // Of the task's thread: the disk's bytes that others had left at the last measurement.
   uint64_t left_by_others_ = 0;
-  Instant measure_at_;
-  run::PeriodicTask task_;  // last: it uses the others
+  Instant rested_at_ = Instant::Min();  // The interval until the next one counts from then.
+  run::PeriodicTask task_;              // last: it uses the others
 };
 
 }  // namespace sextant::storage

@@ -141,6 +141,10 @@ void SharedDisks::Judge() {
     if (tenant.ended_at && now - *tenant.ended_at >= kTimeToObey &&
         std::ranges::any_of(tenants_, std::bind_front(IsBetterToEnd, std::cref(tenant))))
       sim_.Violate("W5", "a hold of ", tenant.bytes, " bytes has ended before a better one");
+    // The keeper of a lost consumer no longer names it, and lets its position follow PGMRPL.
+    if (ComputeHost* const host = tenant.host.get();
+        tenant.ended_at && tenant.loss == Loss::kConsumer)
+      host->Do([host] { host->volume().KeepForConsumers(host->writer()->pgmrpl()); });
     if (tenant.ended_at) continue;
     if (tenant.host->writer()->pgmrpl() <= tenant.held) {
       tenant.bytes = HeldBytes(tenant);
@@ -149,9 +153,6 @@ void SharedDisks::Judge() {
     tenant.ended_at = now;
     if (tenant.bytes < kProtected)
       sim_.Violate("W5", "a hold has ended that kept only ", tenant.bytes, " bytes");
-    // A lost consumer holds the newer log, but its keeper no longer names it.
-    if (tenant.loss == Loss::kConsumer)
-      tenant.host->Do([&tenant] { tenant.host->volume().KeepForConsumers(tenant.held); });
   }
 }
 
