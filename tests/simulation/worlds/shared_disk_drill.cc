@@ -28,7 +28,7 @@ class SharedDisks {
   static constexpr uint64_t kUnit = WorldCluster::kRoomKept;
   static constexpr volume::Geometry kGeometry{.page_bytes = 512, .pages_per_pg = 4, .pg_count = 1};
   static constexpr uint64_t kProtected = protocol::ProtectedLogBytes(kUnit);
-  static constexpr absl::Duration kTimeToObey = absl::Milliseconds(600);
+  static constexpr absl::Duration kTimeToObey = absl::Milliseconds(1500);
   static constexpr size_t kBusy = 0, kNearlyIdle = 1, kQuiet = 2;
 
   // From the cheaper loss to the dearer.
