@@ -108,7 +108,7 @@ class Quota(ClusterTest):
         neighbour, other = self.folder / "neighbour", self.folder / "other"
         self.sextant("cluster", "up", "--readers", "0", LD_PRELOAD=QUOTA_LIBRARY, NEIGHBOUR_FILE=str(neighbour))
         self.sextant("sql", "-e", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)")
-        nodes = [f"az{zone}-{place}" for zone in "123" for place in "ab"]
+        logs = [self.folder / f"logs/az{zone}-{place}.log" for zone in "123" for place in "ab"]
 
         def insert():
             return self.attempt("sql", "-e", "INSERT INTO t(v) VALUES (randomblob(500000))").stderr
@@ -117,7 +117,7 @@ class Quota(ClusterTest):
         run("fallocate", "-l", str(disk.f_bavail * disk.f_frsize - (4 << 20)), other)
         while "space" not in insert():
             pass
-        self.assertTrue(any("a disk quota limits" in self.log(node) for node in nodes))
+        self.assertTrue(any("a disk quota limits" in log.read_text() for log in logs))
         other.unlink()
         self.until(insert, "")
         self.sextant("consumer", "add", "replica")
@@ -127,7 +127,7 @@ class Quota(ClusterTest):
                 sparse.truncate(gibibytes << 30)
                 self.sextant("sql", "-e", "INSERT INTO t(v) VALUES (randomblob(100000))")
         self.assertNotIn("lost", self.sextant("consumer", "list"))
-        self.assertEqual([node for node in nodes if "restarting" in self.log(node)], [])
+        self.assertEqual([log.name for log in logs if "restarting" in log.read_text()], [])
 
 
 if __name__ == "__main__":
