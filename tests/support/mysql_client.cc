@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstdlib>
+#include <tuple>
 
 #include "common/base/text.h"
 #include "frontend/mysql/wire.h"
@@ -150,7 +151,7 @@ MysqlClient::MysqlClient(const std::string& address, std::chrono::milliseconds p
   ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   const sockaddr_in at = AddressOf(address);
   // If it fails, so does what is sent.
-  (void)::connect(socket_, reinterpret_cast<const sockaddr*>(&at), sizeof at);
+  std::ignore = ::connect(socket_, reinterpret_cast<const sockaddr*>(&at), sizeof at);
 }
 MysqlClient::~MysqlClient() { ::close(socket_); }
 
