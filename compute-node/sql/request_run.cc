@@ -109,6 +109,7 @@ Task<bool> RequestRun::RunAll() {
     context_.SetStatementIndex(at.index);
     if (!connection().in_transaction()) mark = MarkRestart(at);
     bool ok = co_await RunNext(&at);
+    if (ok && !connection().in_transaction()) contested_locks_.clear();
     if (ok) continue;
     if (!request().is_atomic) ok = co_await Restart(mark);
     if (!ok) co_return false;
@@ -157,13 +158,21 @@ RequestRun::Position RequestRun::MarkRestart(Position at) {
   return at;
 }
 
+// The transaction waits for the locks of every statement at which it has given way so far. With
+// only those of the last one, three transactions could pass two rows around without end. It takes
+// the locks in the order of its statements, so that clients that agree on an order meet no
+// deadlock.
 Task<bool> RequestRun::Restart(const Position& mark) {
   if (context_.rerun() != Rerun::kGaveWay) co_return false;
   context_.BeginRerun();
   SEXTANT_CHECK(!connection().in_transaction() && !session_.holds_write_lock());
+  contested_locks_[reply_.results().count()] = session_.transaction().TakeWanted();
+  std::vector<LockRequest> wanted;
+  for (const auto& [place, locks] : contested_locks_)
+    wanted.insert(wanted.end(), locks.begin(), locks.end());
   reply_.results().Truncate(mark.results);
   connection().SetWrites(mark.writes);
-  const bool has_locks = co_await session_.transaction().AwaitWanted(context_);
+  const bool has_locks = co_await session_.transaction().AwaitWanted(context_, std::move(wanted));
   if (has_locks) co_return true;
   context_.error()->statement_index = mark.index;
   context_.Settle(&request().statements[mark.index]);

@@ -9,15 +9,18 @@
 // except what Session::runs_here() tries.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/dispatcher.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
 #include "compute-node/sql/shard/shard_participation.h"
+#include "compute-node/transactions/lock_table.h"
 
 namespace sextant::sql {
 
@@ -73,6 +76,8 @@ class RequestRun {
   Reply reply_;
   ShardParticipation shard_;
   Dispatcher dispatcher_;
+  // The locks of the statements at which the transaction has given way, by their results' places.
+  std::map<size_t, std::vector<LockRequest>> contested_locks_;
 };
 
 }  // namespace sextant::sql

@@ -151,10 +151,14 @@ Task<bool> ConcurrentTransaction::LockUnderWriteLock(RequestContext& context, At
   co_return (!attempt.is_write || CatchUp(context)) && context.RunAgain(Rerun::kDroppedRows);
 }
 
+std::vector<LockRequest> ConcurrentTransaction::TakeWanted() {
+  return std::exchange(open_.state == State::kRouterYielded ? open_.blocked : wanted_, {});
+}
+
 // A transaction that has given way has nothing to lose in a deadlock, so it gives way again.
-Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context) {
+Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context,
+                                              std::vector<LockRequest> wanted) {
   const bool has_yielded = open_.state == State::kRouterYielded;
-  const std::vector<LockRequest> wanted = std::exchange(has_yielded ? open_.blocked : wanted_, {});
   const std::vector<Statement>& statements = context.request().statements;
   std::span<const LockRequest> requests = wanted;
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {

@@ -88,9 +88,11 @@ class ConcurrentTransaction {
   bool KeepRows(RequestContext& context, Attempt& attempt, int rc);
   void FailCommit(RequestContext& context);
 
-  // Waits, without the write lock, for the row locks that the last statement could not get. The
-  // request calls this after Rerun::kGaveWay, and a router after YieldWriteLock.
-  Task<bool> AwaitWanted(RequestContext& context);
+  // Returns the row locks of the last statement, which could not get all of them. The request calls
+  // this after Rerun::kGaveWay, and a router after YieldWriteLock.
+  std::vector<LockRequest> TakeWanted();
+  // Waits for such locks in their order, without the write lock.
+  Task<bool> AwaitWanted(RequestContext& context, std::vector<LockRequest> wanted);
 
   // Takes the write lock until the transaction ends, catches up, and drops the record.
   Task<bool> Escalate(RequestContext& context);

@@ -194,6 +194,31 @@ TEST_F(RowLockTest, ATransactionWithinOneRequestGivesWay) {
   }
 }
 
+// Each of them could pass the row that it has waited for to a third, which another one needs next.
+TEST_F(RowLockTest, TransactionsThatGiveWayToEachOtherAllEnd) {
+  const std::string one = "UPDATE t SET v = v + 1 WHERE id = 1";
+  const std::string two = "UPDATE t SET v = v + 1 WHERE id = 2";
+  const auto whole = [](bool is_atomic, const std::string& first, const std::string& second) {
+    Request request =
+        is_atomic ? MakeRequest({first, second}) : MakeRequest({"BEGIN", first, second, "COMMIT"});
+    request.is_atomic = is_atomic;
+    return request;
+  };
+  SqlClient d(*executor_);
+  for (const bool is_atomic : {true, false}) {
+    Do(a_, {"BEGIN CONCURRENT", "UPDATE t SET v = 0 WHERE id IN (1, 2)"});
+    std::array waiting = {StartWaiting(b_, whole(is_atomic, one, two)),
+                          StartWaiting(c_, whole(is_atomic, two, one)),
+                          StartWaiting(d, whole(is_atomic, one, two))};
+    const auto waits_before = totals().lock_waits;
+    Do(a_, {"COMMIT"});
+    for (auto& answer : waiting) EXPECT_EQ(answer.get().message(), "");
+    EXPECT_EQ(Do(a_, {"SELECT v FROM t WHERE id IN (1, 2)"}), "3;3;");
+    // Each waits for its first row, and at most once more for both.
+    EXPECT_LE(totals().lock_waits - waits_before, 9);
+  }
+}
+
 TEST_F(RowLockTest, AnOpenHolderOfTheWriteLockPassesNoRowLockAndKeepsItsOwn) {
   Do(a_, {"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 1 FOR UPDATE"});
   Do(b_, {"BEGIN", "UPDATE t SET v = 0 WHERE id = 2"});

@@ -221,7 +221,8 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
     case Step::kYield:
       co_return session_.transaction().YieldWriteLock(context_);
     case Step::kAwait:
-      ok = co_await session_.transaction().AwaitWanted(context_);
+      ok = co_await session_.transaction().AwaitWanted(context_,
+                                                       session_.transaction().TakeWanted());
       break;
     case Step::kPrepare:
       rc = WriteMarks(step.promise.id, {step.promise.home});
