@@ -16,10 +16,12 @@ namespace {
 
 // After a fatal error a node acknowledges nothing.
 constexpr absl::Duration kAckPatience = absl::Seconds(30);
-// A request is for 4 ms of the budget, so that a low rate causes no bursts. Larger ones would keep
-// a processor of the source from commits for more than about half a millisecond.
+// A request is for 4 ms of the budget, so that a low rate causes no bursts.
 constexpr uint64_t kRequestsPerSecond = 256;
-constexpr uint64_t kMinRequestBytes = 32 << 10, kMaxRequestBytes = 256 << 10;
+constexpr uint64_t kMinRequestBytes = 32 << 10;
+// A large request keeps a processor of the source from commits for longer. But each request costs
+// a call and seeks, which read from the disk in a large segment. A repair prefers to end sooner.
+constexpr uint64_t kMaxMoveRequestBytes = 256 << 10, kMaxRepairRequestBytes = 1 << 20;
 // Only one request for log is in flight, so that of a repair is for a larger part of the budget.
 constexpr uint64_t kLogRepairsPerSecond = 4;
 // Peers that cannot help cost a segment no time, up to so many in one pass.
@@ -196,13 +198,13 @@ void GossipRunner::LookAtGaps(std::span<protocol::SegmentStatus> gaps, Pass* pas
   }
 }
 
-uint64_t GossipRunner::RequestBytes() const {
+uint64_t GossipRunner::RequestBytes(const protocol::SegmentStatus& status) const {
   return std::clamp(options_.bytes_per_second / kRequestsPerSecond, kMinRequestBytes,
-                    kMaxRequestBytes);
+                    IsMove(status) ? kMaxMoveRequestBytes : kMaxRepairRequestBytes);
 }
 
 uint64_t GossipRunner::LogRequestBytes(const protocol::SegmentStatus& status) const {
-  if (IsMove(status)) return RequestBytes();
+  if (IsMove(status)) return RequestBytes(status);
   return std::clamp<uint64_t>(options_.bytes_per_second / kLogRepairsPerSecond, kMinRequestBytes,
                               protocol::ReadLogRequest().max_bytes);
 }
@@ -341,7 +343,7 @@ protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
 
 CatchUpStep GossipRunner::ServeRebuild(const protocol::SegmentStatus& status, CatchUp* catch_up) {
   Shift shift(&node_->scheduler());
-  const CatchUpStep step = rebuilds_.Serve(status, RequestBytes(), catch_up);
+  const CatchUpStep step = rebuilds_.Serve(status, RequestBytes(status), catch_up);
   // A repair does not rest, because commits may be waiting for it.
   if (IsMove(status)) shift.Rest();
   return step;

@@ -78,7 +78,7 @@ class GossipRunner {
   void LookAtGaps(std::span<protocol::SegmentStatus> gaps, Pass* pass);
   void LookAtDamage(const protocol::SegmentStatus& status, Pass* pass);
   bool HasBudget(Pass* pass) const;
-  uint64_t RequestBytes() const;
+  uint64_t RequestBytes(const protocol::SegmentStatus& status) const;
   uint64_t LogRequestBytes(const protocol::SegmentStatus& status) const;
   Prng PrngOf(SegmentId segment) const;
   CatchUp& CatchUpOf(const protocol::SegmentStatus& status);

@@ -385,6 +385,14 @@ TEST_F(GossipMovesTest, MembersGoFirstAndCandidatesTakeTurnsInSmallRequests) {
     EXPECT_EQ(source_->answered[i], std::pair(2 - i % 2, uint64_t{32} << 10));
 }
 
+TEST_F(GossipMovesTest, TheRequestsOfAMoveStaySmallAtAHighRate) {
+  options_.bytes_per_second = 1 << 30;
+  AddVolume(1, /*is_candidate=*/true);
+  FillGaps({{"az1-a", source_}});
+  ASSERT_FALSE(source_->answered.empty());
+  EXPECT_EQ(source_->answered[0].second, 256u << 10);
+}
+
 TEST_F(GossipMovesTest, TheGroupWithTheFewestCopiesGoesFirstAlsoAsACandidate) {
   AddVolume(1, /*is_candidate=*/true);
   AddVolume(2, /*is_candidate=*/false, /*missing_copies=*/1);

@@ -19,8 +19,10 @@ class CopyingTest : public RepairTest {
     absl::StatusOr<protocol::CopyPagesReply> CopyPages(
         const protocol::CopyPagesRequest& r) override {
       EXPECT_TRUE(Await([&] { return r.from < allowed_end; }));
+      asked_bytes = r.max_bytes;
       return Link::CopyPages(r);
     }
+    std::atomic<uint64_t> asked_bytes{0};
     std::atomic<PageNo> allowed_end{PageNo(0)};
   };
 
@@ -69,6 +71,13 @@ TEST_F(CopyingTest, ARequestThatWasMadeAheadIsNotRepeated) {
   Heartbeat(2, chain_.last_lsn());
   ASSERT_TRUE(Await([&] { return nodes_[2].gossip->counters().rebuilds == 1; }));
   EXPECT_EQ(nodes_[0].node->counters().pages_copied, 16u);
+}
+
+TEST_F(CopyingTest, ARepairAsksForAMebibyteAtOnce) {
+  source_->allowed_end = PageNo(UINT64_MAX);
+  Heartbeat(2, chain_.last_lsn());
+  ASSERT_TRUE(Await([&] { return nodes_[2].gossip->counters().rebuilds == 1; }));
+  EXPECT_EQ(source_->asked_bytes, 1u << 20);
 }
 
 TEST_F(RepairTest, AScrubThatIsLateSaysHowLongItNeeds) {
