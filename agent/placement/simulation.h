@@ -13,9 +13,9 @@
 
 namespace sextant::placement {
 
-// Both were measured by bench/fleet/repair.py, with rows that are half random. A node counts its
-// rate in bytes of pages, and a disk holds them compressed.
-inline constexpr uint64_t kMeasuredRepairRate = 150 << 20;
+// Both were measured by bench/fleet/repair.py, with rows that are half random. The rate is that of
+// a full segment. A node counts it in bytes of pages, and a disk holds them compressed.
+inline constexpr uint64_t kMeasuredRepairRate = 135 << 20;
 inline constexpr double kStoredShareOfPages = 0.51;
 
 struct Scenario {

@@ -3,7 +3,8 @@
 
     bench/fleet/repair.py [--build build] [--mebibytes N] [--repair-rate SIZE] [--zone-latency TIME] [--disk-mib N]
 
-`fleet simulate` takes its default rate from the first line, and the stored share of a page from the last.
+`fleet simulate` takes its default rate from the first line, and the stored share of a page from the last. Measure them
+with `--mebibytes 10240`, because a small database is copied from the kernel's cache.
 """
 
 import argparse
