@@ -116,10 +116,7 @@ absl::Status Node::Start() {
                            "mysql", mysql, "http", http));
   KeepForRestart(server_->address(), server_->metrics_address(), http, mysql);
   bound_ = server_->address();
-  const FirstRole first = ChooseFirstRole(kind_, flags_, self());
-  kind_ = first.kind;
-  handover_.candidacy = first.candidacy;
-  RETURN_IF_ERROR(StartRole(kind_));
+  RETURN_IF_ERROR(StartFirstRole());
   thread_ = run::Thread("roles", [this] { RunChanges(); });
   reload_ = WatchNodes(flags_, &nodes_, [this] { RegionsChanged(); });
   if (reload_ != nullptr) reload_->Start();
@@ -127,6 +124,19 @@ absl::Status Node::Start() {
   seconds_.Start(
       "every-second", [this] { return WatchActivity(); }, WatchActivity());
   return absl::OkStatus();
+}
+
+// The server already takes calls. They read the role, and may have asked for the one after this.
+absl::Status Node::StartFirstRole() {
+  std::unique_lock lock(mutex_);
+  const RoleKind wanted = kind_;
+  lock.unlock();
+  const FirstRole first = ChooseFirstRole(wanted, flags_, self());
+  lock.lock();
+  if (!change_.has_value()) kind_ = first.kind;
+  lock.unlock();
+  handover_.candidacy = first.candidacy;
+  return StartRole(first.kind);
 }
 
 frontend::HealthChecks Node::MakeHealthChecks() {

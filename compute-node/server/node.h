@@ -79,6 +79,7 @@ class Node final : public NodeControl, private RoleHost {
   std::vector<prometheus::MetricFamily> Metrics() const;
   // Every second.
   absl::Duration WatchActivity();
+  absl::Status StartFirstRole();
   absl::Status StartRole(RoleKind kind);
   void StopRole(const absl::Status& why);
   void DropFormerRoles();
