@@ -161,18 +161,21 @@ RequestRun::Position RequestRun::MarkRestart(Position at) {
 // The transaction waits for the locks of every statement at which it has given way so far. With
 // only those of the last one, three transactions could pass two rows around without end. It takes
 // the locks in the order of its statements, so that clients that agree on an order meet no
-// deadlock.
+// deadlock. The ticket decides other deadlocks, so the oldest transaction gets all these locks, and
+// can give way only at a further statement.
 Task<bool> RequestRun::Restart(const Position& mark) {
   if (context_.rerun() != Rerun::kGaveWay) co_return false;
   context_.BeginRerun();
   SEXTANT_CHECK(!connection().in_transaction() && !session_.holds_write_lock());
+  if (contested_locks_.empty()) ticket_ = context_.executor().coordinator().NewTicket();
   contested_locks_[reply_.results().count()] = session_.transaction().TakeWanted();
   std::vector<LockRequest> wanted;
   for (const auto& [place, locks] : contested_locks_)
     wanted.insert(wanted.end(), locks.begin(), locks.end());
   reply_.results().Truncate(mark.results);
   connection().SetWrites(mark.writes);
-  const bool has_locks = co_await session_.transaction().AwaitWanted(context_, std::move(wanted));
+  const bool has_locks =
+      co_await session_.transaction().AwaitWanted(context_, std::move(wanted), ticket_);
   if (has_locks) co_return true;
   context_.error()->statement_index = mark.index;
   context_.Settle(&request().statements[mark.index]);

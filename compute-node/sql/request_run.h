@@ -78,6 +78,7 @@ class RequestRun {
   Dispatcher dispatcher_;
   // The locks of the statements at which the transaction has given way, by their results' places.
   std::map<size_t, std::vector<LockRequest>> contested_locks_;
+  Ticket ticket_;  // This is valid while there are such locks.
 };
 
 }  // namespace sextant::sql

@@ -13,6 +13,10 @@ namespace sextant::sql {
 // An owner is a session, and so its open transaction. Ids are unique in one executor; 0 is nobody.
 using LockOwner = StrongInt<struct LockOwnerTag, uint64_t>;
 
+// A transaction draws a ticket when it first gives way, and keeps it through its restarts. A lower
+// ticket is older; 0 is none.
+using Ticket = StrongInt<struct TicketTag, uint64_t>;
+
 // A key is the hash of what is locked. Two things may have the same key, which only costs a wait.
 using LockKey = uint64_t;
 

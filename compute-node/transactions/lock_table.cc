@@ -41,7 +41,8 @@ bool LockTable::TryAcquire(LockOwner owner, LockRequest request) {
   return true;
 }
 
-LockTable::Verdict LockTable::Acquire(LockOwner owner, LockRequest request, Waiter waiter) {
+LockTable::Verdict LockTable::Acquire(LockOwner owner, LockRequest request, Waiter waiter,
+                                      Ticket ticket) {
   SEXTANT_CHECK(!IsWaiting(owner)) << "an owner waits for two things";
   if (TryAcquire(owner, request)) return Verdict::kGranted;
   Lock& lock = locks_.at(request.key);
@@ -49,16 +50,13 @@ LockTable::Verdict LockTable::Acquire(LockOwner owner, LockRequest request, Wait
   lock.waiters.insert(holds ? lock.waiters.begin() : lock.waiters.end(), owner);
   owners_[owner].awaited = request;
   owners_[owner].waiter = waiter;
+  owners_[owner].ticket = ticket;
   if (waiter == Waiter::kHoldsWriteLock) {
     SEXTANT_CHECK(writer_ == LockOwner(0)) << "two owners hold the write lock";
     writer_ = owner;
   }
   for (std::vector<LockOwner> cycle; !(cycle = FindCycle(owner)).empty();) {
-    // A rollback breaks the cycle only if the next member wants a row lock of the victim.
-    const LockOwner victim = cycle[0];
-    const std::optional<LockRequest>& wanted = owners_.at(cycle[1]).awaited;
-    const bool rollback_breaks_cycle = wanted.has_value() && !wanted->is_named;
-    if (owner == writer_ && !request.is_named && rollback_breaks_cycle) {
+    if (const LockOwner victim = ChooseVictim(cycle); victim != owner) {
       CancelWait(victim);
       owners_.at(victim).is_victim = true;
       woken_.push_back(victim);
@@ -110,6 +108,7 @@ void LockTable::SetAway(LockOwner owner, bool is_away) {
 void LockTable::CancelWait(LockOwner owner) {
   Owner& state = owners_.at(owner);
   state.awaits_write_lock = false;
+  state.ticket = {};
   const std::optional<LockRequest> request = std::exchange(state.awaited, std::nullopt);
   if (!request.has_value()) return;
   const size_t erased = std::erase(locks_.at(request->key).waiters, owner);
@@ -178,6 +177,26 @@ std::vector<LockOwner> LockTable::FindCycle(LockOwner owner) const {
   } while (cycle.back() != owner);
   SEXTANT_CHECK(cycle.size() > 1) << "an owner waits for itself";
   return cycle;
+}
+
+// The owner that has closed the cycle fails, unless the rollback of another member can spare it.
+// Owners with tickets begin again after a deadlock. If the last to ask always failed, three of them
+// could pass three rows around without end.
+LockOwner LockTable::ChooseVictim(const std::vector<LockOwner>& cycle) const {
+  const auto wants_row = [this](LockOwner member) {
+    const std::optional<LockRequest>& wanted = owners_.at(member).awaited;
+    return wanted.has_value() && !wanted->is_named;
+  };
+  // A rollback breaks the cycle only if the next member wants a row lock of the victim.
+  const auto can_break = [&](size_t place) { return wants_row(cycle[place + 1]); };
+  LockOwner victim = cycle.back();
+  if (victim == writer_) return wants_row(victim) && can_break(0) ? cycle[0] : victim;
+  if (owners_.at(victim).ticket == Ticket()) return victim;
+  for (size_t place = 0; place + 1 < cycle.size(); ++place) {
+    const Ticket ticket = owners_.at(cycle[place]).ticket;
+    if (ticket > owners_.at(victim).ticket && can_break(place)) victim = cycle[place];
+  }
+  return victim;
 }
 
 void LockTable::Unlock(LockOwner owner, LockKey key) {

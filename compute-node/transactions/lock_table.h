@@ -48,8 +48,10 @@ class LockTable {
 
   // --- An owner waits for one thing at a time, until EndWait.
   // An owner that upgrades its shared lock goes to the front of the queue. The holder of the write
-  // lock cannot be replayed, so in a deadlock over rows another owner fails in its place.
-  Verdict Acquire(LockOwner owner, LockRequest request, Waiter waiter = Waiter::kPlain);
+  // lock cannot be replayed, so in a deadlock over rows another owner fails in its place. An owner
+  // with a ticket is spared if the cycle has a younger ticket, so the oldest one always gets ahead.
+  Verdict Acquire(LockOwner owner, LockRequest request, Waiter waiter = Waiter::kPlain,
+                  Ticket ticket = {});
   // The write lock itself is granted elsewhere.
   Verdict AwaitWriteLock(LockOwner owner);
   // Returns kWaiting if the owner has not got the lock. Its request is then withdrawn.
@@ -93,8 +95,9 @@ class LockTable {
     std::vector<LockKey> held;  // Named locks are not listed.
     std::optional<LockRequest> awaited;
     Waiter waiter = Waiter::kPlain;
+    Ticket ticket;  // This belongs to the wait for `awaited`, and ends with it.
     bool awaits_write_lock = false;
-    bool is_victim = false;          // The wait was cancelled in favour of the write lock's holder.
+    bool is_victim = false;          // The wait was cancelled in favour of another owner.
     uint64_t away_since = kPresent;  // a value of `departures_`
   };
   // The hash maps are never iterated, so their order cannot make a simulation differ.
@@ -110,6 +113,7 @@ class LockTable {
   // Returns the owners of a cycle, or none. The first waits for `owner`, each further one waits for
   // the one before it, and the last is `owner`.
   std::vector<LockOwner> FindCycle(LockOwner owner) const;
+  LockOwner ChooseVictim(const std::vector<LockOwner>& cycle) const;
   void NoteCommit(LockKey key, Lsn lsn);
   Lsn LastCommitOf(LockKey key) const;
 

@@ -98,6 +98,32 @@ TEST_F(Locks, TheHolderOfTheWriteLockLosesADeadlockOverANamedLock) {
   EXPECT_THAT(table_.TakeWoken(), IsEmpty());
 }
 
+TEST_F(Locks, TheYoungestTicketLosesADeadlock) {
+  table_.Acquire(kAnn, {1});
+  table_.Acquire(kBob, {2});
+  table_.Acquire(kCy, {3});
+  EXPECT_EQ(table_.Acquire(kBob, {3}, Waiter::kPlain, Ticket(7)), Verdict::kWaiting);
+  EXPECT_EQ(table_.Acquire(kCy, {1}, Waiter::kPlain, Ticket(6)), Verdict::kWaiting);
+  EXPECT_EQ(table_.Acquire(kAnn, {2}), Verdict::kDeadlock);
+  EXPECT_EQ(table_.Acquire(kAnn, {2}, Waiter::kPlain, Ticket(8)), Verdict::kDeadlock);
+  EXPECT_THAT(table_.TakeWoken(), IsEmpty());
+  EXPECT_EQ(table_.Acquire(kAnn, {2}, Waiter::kPlain, Ticket(5)), Verdict::kWaiting);
+  EXPECT_THAT(table_.TakeWoken(), ElementsAre(kBob));
+  EXPECT_EQ(table_.EndWait(kBob), Verdict::kDeadlock);
+  End(kBob);
+  EXPECT_EQ(table_.EndWait(kAnn), Verdict::kGranted);
+}
+
+TEST_F(Locks, ATicketCostsNoOwnerWhoseRollbackWouldNotHelp) {
+  table_.Acquire(kAnn, {1});
+  table_.Acquire(kBob, Named(2));
+  table_.Acquire(kCy, {3});
+  EXPECT_EQ(table_.Acquire(kBob, {1}, Waiter::kPlain, Ticket(2)), Verdict::kWaiting);
+  EXPECT_EQ(table_.Acquire(kCy, Named(2)), Verdict::kWaiting);
+  EXPECT_EQ(table_.Acquire(kAnn, {3}, Waiter::kPlain, Ticket(1)), Verdict::kDeadlock);
+  EXPECT_THAT(table_.TakeWoken(), IsEmpty());
+}
+
 TEST_F(Locks, AWaitThatCouldCloseACycleThroughOtherShardsIsRefused) {
   table_.Acquire(kAnn, {1});
   table_.Acquire(kCy, {2});

@@ -157,13 +157,13 @@ std::vector<LockRequest> ConcurrentTransaction::TakeWanted() {
 
 // A transaction that has given way has nothing to lose in a deadlock, so it gives way again.
 Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context,
-                                              std::vector<LockRequest> wanted) {
+                                              std::vector<LockRequest> wanted, Ticket ticket) {
   const bool has_yielded = open_.state == State::kRouterYielded;
   const std::vector<Statement>& statements = context.request().statements;
   std::span<const LockRequest> requests = wanted;
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
     const Verdict verdict =
-        co_await Await(context, requests[0], statements.at(context.statement_index()).sql);
+        co_await Await(context, requests[0], statements.at(context.statement_index()).sql, ticket);
     if (verdict == Verdict::kGranted) continue;
     if (verdict == Verdict::kWaiting || has_yielded ||
         !locks().Join()->locks.HoldsAny(locks().owner())) {
@@ -196,14 +196,14 @@ Task<bool> ConcurrentTransaction::LockReplayedRows(RequestContext& context) {
 
 // The waits of a request for row locks have a timeout of their own, so a commit keeps its time.
 Task<LockTable::Verdict> ConcurrentTransaction::Await(RequestContext& context, LockRequest request,
-                                                      std::string_view sql) {
+                                                      std::string_view sql, Ticket ticket) {
   const LockTable::Waiter waiter = session_.holds_write_lock() ? LockTable::Waiter::kHoldsWriteLock
                                    : open_.state == State::kRouterYielded
                                        ? LockTable::Waiter::kSpansShards
                                        : LockTable::Waiter::kPlain;
   const Instant asked = run::Now();
   const Verdict verdict =
-      co_await locks().Await(context, request, waiter, context.row_lock_wait_left());
+      co_await locks().Await(context, request, waiter, context.row_lock_wait_left(), ticket);
   const Instant now = run::Now();
   context.CountRowLockWait(now - asked);
   session_.executor().contention().NoteLockWait(RedactSql(sql), now - asked, now);

@@ -92,7 +92,8 @@ class ConcurrentTransaction {
   // this after Rerun::kGaveWay, and a router after YieldWriteLock.
   std::vector<LockRequest> TakeWanted();
   // Waits for such locks in their order, without the write lock.
-  Task<bool> AwaitWanted(RequestContext& context, std::vector<LockRequest> wanted);
+  Task<bool> AwaitWanted(RequestContext& context, std::vector<LockRequest> wanted,
+                         Ticket ticket = {});
 
   // Takes the write lock until the transaction ends, catches up, and drops the record.
   Task<bool> Escalate(RequestContext& context);
@@ -187,8 +188,8 @@ class ConcurrentTransaction {
   Task<bool> LockUnderWriteLock(RequestContext& context, Attempt& attempt,
                                 std::span<const LockRequest> requests);
   Task<bool> LockReplayedRows(RequestContext& context);
-  Task<LockTable::Verdict> Await(RequestContext& context, LockRequest request,
-                                 std::string_view sql);
+  Task<LockTable::Verdict> Await(RequestContext& context, LockRequest request, std::string_view sql,
+                                 Ticket ticket = {});
   bool FailToLock(RequestContext& context, LockTable::Verdict verdict, bool would_wait);
 
   Session& session_;

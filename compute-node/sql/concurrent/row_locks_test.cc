@@ -214,9 +214,39 @@ TEST_F(RowLockTest, TransactionsThatGiveWayToEachOtherAllEnd) {
     Do(a_, {"COMMIT"});
     for (auto& answer : waiting) EXPECT_EQ(answer.get().message(), "");
     EXPECT_EQ(Do(a_, {"SELECT v FROM t WHERE id IN (1, 2)"}), "3;3;");
-    // Each waits for its first row, and at most once more for both.
-    EXPECT_LE(totals().lock_waits - waits_before, 9);
+    // Each waits for its first row, and at most once more for both. The opposite orders can meet in
+    // one deadlock, whose victim waits again.
+    EXPECT_LE(totals().lock_waits - waits_before, 3 * (1 + 2) + 1);
   }
+}
+
+// Each needs the row that the next one takes first.
+TEST_F(RowLockTest, TransactionsThatGiveWayInARingAllEnd) {
+  const auto add = [](int id) { return Text("UPDATE t SET v = v + 1 WHERE id = ", id); };
+  const auto whole = [&add](int first, int second, int third) {
+    return MakeRequest({"BEGIN", add(first), add(second), add(third), "COMMIT"});
+  };
+  SqlClient d(*executor_);
+  Do(a_, {"BEGIN CONCURRENT", "UPDATE t SET v = 0"});
+  std::array waiting = {StartWaiting(b_, whole(1, 2, 3)), StartWaiting(c_, whole(2, 3, 1)),
+                        StartWaiting(d, whole(3, 1, 2))};
+  Do(a_, {"COMMIT"});
+  for (auto& answer : waiting) EXPECT_EQ(answer.get().message(), "");
+  EXPECT_EQ(Do(a_, {"SELECT v FROM t"}), "3;3;3;");
+}
+
+// Both have given way, and take their rows in opposite orders. The older one closes the cycle.
+TEST_F(RowLockTest, TheTransactionThatGaveWayFirstWinsADeadlock) {
+  const auto append = [](int digit, const char* order) {
+    return Text("WITH ids(id) AS (VALUES ", order, ") INSERT INTO t SELECT id, 0 FROM ids WHERE 1 ",
+                "ON CONFLICT DO UPDATE SET v = v * 10 + ", digit);
+  };
+  Do(a_, {"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 2 FOR UPDATE"});
+  auto older = StartWaiting(b_, append(1, "(1), (2), (3)"));
+  auto younger = StartWaiting(c_, append(2, "(3), (1)"));
+  Do(a_, {"COMMIT"});
+  EXPECT_EQ(older.get().message() + younger.get().message(), "");
+  EXPECT_EQ(Do(a_, {"SELECT v FROM t"}), "1012;201;3012;");
 }
 
 TEST_F(RowLockTest, AnOpenHolderOfTheWriteLockPassesNoRowLockAndKeepsItsOwn) {

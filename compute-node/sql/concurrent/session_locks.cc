@@ -62,9 +62,10 @@ Lsn SessionLocks::TakeFree(std::span<const LockRequest>* requests) {
 }
 
 Task<LockTable::Verdict> SessionLocks::Await(RequestContext& context, LockRequest request,
-                                             LockTable::Waiter waiter, absl::Duration limit) {
+                                             LockTable::Waiter waiter, absl::Duration limit,
+                                             Ticket ticket) {
   if (!request.is_named) Join();
-  const Verdict verdict = coordinator_.access()->locks.Acquire(owner_, request, waiter);
+  const Verdict verdict = coordinator_.access()->locks.Acquire(owner_, request, waiter, ticket);
   if (verdict != Verdict::kWaiting) co_return verdict;
   // A commit that follows keeps the request's whole time.
   const absl::Duration wait_left = context.wait_left();

@@ -45,7 +45,7 @@ class SessionLocks {
   Lsn TakeFree(std::span<const LockRequest>* requests);
   // kWaiting: `limit` has passed, or the session is stopped.
   Task<Verdict> Await(RequestContext& context, LockRequest request, LockTable::Waiter waiter,
-                      absl::Duration limit);
+                      absl::Duration limit, Ticket ticket = {});
   // Around a wait for the write lock. Either returns false if that wait is part of a deadlock.
   bool BeginWriteLockWait();
   void OnDeadlock(std::function<void()> wake);

@@ -48,6 +48,7 @@ class TransactionCoordinator : public std::enable_shared_from_this<TransactionCo
   void EndTransaction(LockOwner owner, std::optional<Lsn> commit);
 
   LockOwner NewOwner() { return LockOwner(++last_owner_); }
+  Ticket NewTicket() { return Ticket(++last_ticket_); }
   // While no concurrent transaction is open, a short write need not find out which rows it changes.
   // A transaction counts as one while the result lives.
   struct Uncount {
@@ -75,7 +76,7 @@ class TransactionCoordinator : public std::enable_shared_from_this<TransactionCo
  private:
   std::mutex mutex_;
   Machines machines_;
-  std::atomic<uint64_t> last_owner_{0}, defined_through_{0};
+  std::atomic<uint64_t> last_owner_{0}, last_ticket_{0}, defined_through_{0};
   std::atomic<int> concurrent_{0}, open_definitions_{0};
 };
 
