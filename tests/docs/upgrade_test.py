@@ -18,7 +18,7 @@ from harness.agents import AgentsTest
 from harness.manual import Section, Shell
 from harness.slowed import STOPPED, Bucket, Pace
 
-RELEASE_030, RELEASE_060, RELEASE_070 = "a761f1c", "ad489f3", "4d73892"
+RELEASE_020, RELEASE_030, RELEASE_060, RELEASE_070 = "bc3070b", "a761f1c", "ad489f3", "4d73892"
 
 
 def section(heading):
@@ -211,9 +211,24 @@ class Archive(LocalCluster):
 
 
 class LockedOut(AgentsTest):
-    def test_the_check_finds_the_machine_with_a_certificate_of_the_dropped_authority(self):
+    def run_on_m3(self, shell, command):
+        """Stands for ssh and systemd. The machine's folder, addresses and zone replace those of the example."""
+        if command == "systemctl stop sextant":
+            self.agents["m3"].terminate()
+            self.agents["m3"].wait(harness.DEADLINE_SECONDS)
+        elif "--service" in command:
+            example = "start --service --join m1,m2,m3 --zone a"
+            self.assertIn(example, command)
+            own = " ".join(self.start_command("m3", "c"))
+            self.launch("m3", "bash", "-c", f"exec {command.replace(example, own)}", env={**self.env, **shell.env})
+            self.until(lambda: self.machines()["m3"]["state"], "up")
+        else:
+            shell.run(command.replace("/var/lib/sextant", "m3"))
+
+    def test_the_machine_with_a_certificate_of_the_dropped_authority_is_found_and_let_in(self):
         guide = section("A machine is locked out")
         check, = guide.blocks
+        _, remedy = Section("security.md", "A machine is locked out").blocks
         self.programs = releases.unpack(RELEASE_070, self.root)
         shell = Shell(self.root, timeout=600)
         shell.run("sextant token create")
@@ -223,7 +238,9 @@ class LockedOut(AgentsTest):
         # machine has: both authorities, the old certificate, and no key of an authority.
         tls = self.root / "m3/tls"
         shutil.copytree(tls, self.root / "before", ignore=shutil.ignore_patterns("signer*"))
+        shutil.copytree(self.root / "tls/next", self.root / "unfinished")
         shell.run("sextant certificate rotate --finish")
+        shutil.move(self.root / "unfinished", self.root / "tls/next")  # The command keeps this when it fails.
         self.power_off("m3")
         shutil.rmtree(tls)
         shutil.move(self.root / "before", tls)
@@ -232,6 +249,13 @@ class LockedOut(AgentsTest):
         self.assertEqual(shell.run(check, HOST=self.host("m1")).stdout.strip(), guide.quoted("stdin"))
         self.until_in(guide.quoted("verification"), lambda: shell.run(check, check=False, HOST=self.host("m3")).stderr)
         self.until(lambda: self.machines()["m3"]["state"], "silent")
+
+        for line in remedy.splitlines():
+            if (command := line.removeprefix("ssh m4 sudo ")) != line:
+                self.run_on_m3(shell, command)
+            else:
+                shell.run(line)
+        self.assertEqual(shell.run(check, HOST=self.host("m3")).stdout.strip(), guide.quoted("stdin"))
 
 
 class Steps(LocalCluster):
@@ -251,6 +275,20 @@ class Steps(LocalCluster):
         ask("CREATE TABLE u(name VARCHAR(9))")
         ask("INSERT INTO u VALUES ('é')")
         self.assertEqual(ask("SELECT t.name = 'É', u.name = 'É' FROM t, u"), [(1, 1)])
+
+    def test_a_backup_of_0_2_0_is_closed_to_other_accounts(self):
+        close, = section("Backups and archives").blocks
+        self.start(RELEASE_020)
+        self.sql("CREATE TABLE t AS SELECT 7")
+        self.shell.run("umask 022; sextant backup run --to backups")
+        open_files = "find backups -perm /go=rwx"
+        self.assertNotEqual(self.shell.run(open_files).stdout, "")
+        self.shell.install_new_programs()
+
+        self.shell.run(close, FOLDER="backups")
+        self.assertEqual(self.shell.run(open_files).stdout, "")
+        self.shell.run("sextant backup restore --from backups --to restored.db")
+        self.assertEqual(self.shell.run("sqlite3 restored.db 'SELECT * FROM t'").stdout, "7\n")
 
     def package(self, release):
         """Has the programs where the real package has them."""
