@@ -128,6 +128,8 @@ absl::Status RestoreFurtherShards(LockedCluster* cluster, const file::AtomicFile
     ASSIGN_OR_RETURN(const GlobalOptions shard, cluster->OptionsOf(shard::NameOfShard(number)));
     ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(shard));
     RETURN_IF_ERROR(ImportAnyFile(shard, writer.address, path, written.first.page_bytes).status());
+    // A session that a router opens earlier counts as one without a login, and is then refused.
+    AwaitImportedUsers(writer.address);
   }
   std::cerr << "importing shard 0\n";
   return backup::MoveShardFile(first.partial().path(), 0, volumes, login);
