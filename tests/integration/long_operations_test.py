@@ -11,7 +11,6 @@ and beside a write load:
     long_operations_test.py [PROGRAMS] SLOW_LINK_LIBRARY [Repair Split.hung ...]
 """
 
-import concurrent.futures
 import contextlib
 import json
 import os
@@ -23,6 +22,7 @@ import threading
 import time
 import unittest
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import harness
@@ -33,7 +33,8 @@ from harness.slowed import FAST, STOPPED, Bucket, Pace, SlowLink
 
 LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
 CHOSEN = [sys.argv.pop() for _ in sys.argv[1:]]
-SIDE_BY_SIDE = 8
+# Two cores can serve eight clusters. A case of regions has two of them.
+SINGLE_CLUSTER_CASES, REGION_CASES = 4, 2
 SETTING_UP = threading.Semaphore(2)  # only that takes much of the processor
 
 
@@ -435,8 +436,9 @@ class LongOperations(unittest.TestCase):
                  for kind in OPERATIONS for case in (slow, hung) if case is slow or kind.reason}
         names = [name for name in cases if not CHOSEN or {name, *name.split(".")} & set(CHOSEN)]
         self.assertTrue(names, f"the cases are {', '.join(cases)}")
-        with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-            for name, result in [(name, pool.submit(run, *cases[name])) for name in names]:
+        with ThreadPoolExecutor(SINGLE_CLUSTER_CASES) as single, ThreadPoolExecutor(REGION_CASES) as regions:
+            pools = {name: regions if issubclass(cases[name][0], NewRegion) else single for name in names}
+            for name, result in [(name, pool.submit(run, *cases[name])) for name, pool in pools.items()]:
                 with self.subTest(name):
                     result.result()
 
