@@ -317,8 +317,16 @@ absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   return std::get<int64_t>(users.rows()[0][0]);
 }
 
-// A node answers a request that manages users only after it has read them again.
-void AwaitImportedUsers(const std::string& address) { CountUsers(address).IgnoreError(); }
+// A node answers a request that manages users only after it has read them again. A reader may not
+// have the imported pages by then, so it is asked until it counts a user.
+void AwaitImportedUsers(const std::string& writer, const std::vector<std::string>& nodes) {
+  const auto enforces = [](const std::string& node) { return CountUsers(node).value_or(1) > 0; };
+  if (!enforces(writer)) return;
+  for (const std::string& node : nodes) {
+    if (node == writer) continue;
+    run::PollUntil(absl::Seconds(10), absl::Milliseconds(20), [&] { return enforces(node); });
+  }
+}
 
 absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
                                                          const ClusterState& state,

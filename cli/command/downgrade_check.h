@@ -37,8 +37,8 @@ bool RefusesJournal(std::string_view log);
 // The number of users of the database, read at one compute node. UNAUTHENTICATED or
 // PERMISSION_DENIED: this process is not logged in as an admin.
 absl::StatusOr<int64_t> CountUsers(const std::string& address);
-// Returns when the node enforces the users of a database that was just imported. A node that
-// refuses the request enforces them already, and a volume of another engine has none.
-void AwaitImportedUsers(const std::string& address);
+// Returns when the writer and `nodes` enforce the users of a database that was just imported. A
+// node that refuses the request enforces them already, and a volume of another engine has none.
+void AwaitImportedUsers(const std::string& writer, const std::vector<std::string>& nodes = {});
 
 }  // namespace sextant::cli

@@ -31,7 +31,6 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
-#include "common/run/poll.h"
 #include "local-cluster/local_cluster.h"
 #include "local-cluster/security.h"
 #include "sql/shard/shard_name.h"
@@ -87,13 +86,7 @@ absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::Copie
           : ImportAnyFile(target, writer, scratch.partial().path(), database.page_bytes).status());
   RETURN_IF_ERROR(copy_filled.Hit());
   if (record) RETURN_IF_ERROR(record());
-  // Readers see the users a moment later. A node that refuses the question enforces them.
-  const auto users_at = [](const std::string& node) { return CountUsers(node).value_or(-1); };
-  const int64_t users = users_at(writer);
-  for (const std::string& node : nodes) {
-    if (users == 0 || node == writer) continue;
-    run::PollUntil(absl::Seconds(10), absl::Milliseconds(20), [&] { return users_at(node) != 0; });
-  }
+  AwaitImportedUsers(writer, nodes);
   return absl::OkStatus();
 }
 
@@ -127,9 +120,10 @@ absl::Status RestoreFurtherShards(LockedCluster* cluster, const file::AtomicFile
     RETURN_IF_ERROR(backup::MoveShardFile(path, number, volumes, login));
     ASSIGN_OR_RETURN(const GlobalOptions shard, cluster->OptionsOf(shard::NameOfShard(number)));
     ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(shard));
+    ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(shard));
     RETURN_IF_ERROR(ImportAnyFile(shard, writer.address, path, written.first.page_bytes).status());
     // A session that a router opens earlier counts as one without a login, and is then refused.
-    AwaitImportedUsers(writer.address);
+    AwaitImportedUsers(writer.address, nodes);
   }
   std::cerr << "importing shard 0\n";
   return backup::MoveShardFile(first.partial().path(), 0, volumes, login);
