@@ -161,8 +161,9 @@ RequestRun::Position RequestRun::MarkRestart(Position at) {
 // The transaction waits for the locks of every statement at which it has given way so far. With
 // only those of the last one, three transactions could pass two rows around without end. It takes
 // the locks in the order of its statements, so that clients that agree on an order meet no
-// deadlock. The ticket decides other deadlocks, so the oldest transaction gets all these locks, and
-// can give way only at a further statement.
+// deadlock. The ticket decides deadlocks among restarting transactions, so the oldest of them does
+// not lose these locks to another. It can still lose a deadlock with a transaction that has no
+// ticket.
 Task<bool> RequestRun::Restart(const Position& mark) {
   if (context_.rerun() != Rerun::kGaveWay) co_return false;
   context_.BeginRerun();

@@ -49,7 +49,7 @@ class LockTable {
   // --- An owner waits for one thing at a time, until EndWait.
   // An owner that upgrades its shared lock goes to the front of the queue. The holder of the write
   // lock cannot be replayed, so in a deadlock over rows another owner fails in its place. An owner
-  // with a ticket is spared if the cycle has a younger ticket, so the oldest one always gets ahead.
+  // with a ticket is spared if the rollback of one with a younger ticket breaks the cycle.
   Verdict Acquire(LockOwner owner, LockRequest request, Waiter waiter = Waiter::kPlain,
                   Ticket ticket = {});
   // The write lock itself is granted elsewhere.
