@@ -28,7 +28,7 @@ class Operation:
     flags: dict[str, str] = {}
     row_bytes = 20 * KiB  # that the load rewrites each second
     setbacks: tuple[str, ...] = ()  # what a log says when the operation is undone or begun again
-    reason = ""  # a pattern for why it is given up; empty: another row has the same peer
+    reason = ""  # a pattern for why it is given up
     allows_commits = True  # False: commits need only resume at its end
 
     def __init__(self, cleanups: contextlib.ExitStack) -> None:
@@ -51,8 +51,8 @@ class Operation:
 
     def has_ended(self) -> bool:
         """Fails if the operation has."""
+        self.check_command()
         assert self.process is not None
-        assert self.process.poll() in (None, 0), self.output()
         return self.process.returncode == 0
 
     def hang(self) -> str:
@@ -127,6 +127,10 @@ class Operation:
                 cwd=self.folder,
                 env=harness.environment({**self.env, "SEXTANT_DIR": str(self.cluster.folder), **(env or {})})))
         self.cleanups.callback(self.process.kill)
+
+    def check_command(self) -> None:
+        """Fails with the output of the spawned command, if that has failed."""
+        assert self.process is None or self.process.poll() in (None, 0), self.output()
 
     def output(self) -> str:
         return (self.folder / "output").read_text(errors="replace")

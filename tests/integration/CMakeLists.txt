@@ -150,10 +150,24 @@ foreach(name IN ITEMS copied_directories static_lists)
   sextant_python_test(${name} LONG USES cluster LABELS integration SCRIPT ${name}_test.py)
 endforeach()
 
-# Every operation whose time grows with the data, slowed beyond its limits. Eight clusters run side by side.
+# Every operation whose time grows with the data, slowed beyond its limits.
 add_library(sextant_slow_link MODULE slow_link.c)
-sextant_python_test(long_operations LONG USES machine LABELS integration
-                    SCRIPT long_operations_test.py $<TARGET_FILE:sextant_slow_link>)
+function(sextant_long_operations)
+  cmake_parse_arguments(ARG "" "USES" "ROWS;CASES" ${ARGN})
+  foreach(row IN LISTS ARG_ROWS)
+    foreach(case IN LISTS ARG_CASES)
+      sextant_python_test(long_operations.${row}.${case} LONG USES ${ARG_USES} LABELS integration
+                          SCRIPT long_operations_test.py $<TARGET_FILE:sextant_slow_link> ${row} ${case})
+    endforeach()
+  endforeach()
+endfunction()
+sextant_long_operations(USES load CASES slow hung
+                        ROWS Repair Drain Move ReturningMember Split ArchiveSnapshot Backup Export ExportFromStorage
+                             Dump DumpAtAReader)
+# The case Repair.hung covers the peers of these rows.
+sextant_long_operations(USES load CASES slow ROWS RepairWithoutAZone LargeUpdate)
+# The 34 processes of two regions with TLS keep more than one core busy.
+sextant_long_operations(USES machine CASES slow hung ROWS NewRegion RejoiningRegion)
 
 # A writer whose wall clock steps.
 add_library(sextant_shifted_clock MODULE shifted_clock.c)

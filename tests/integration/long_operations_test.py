@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 """Slow is not dead: every operation whose time grows with the data ends, however long it lasts.
 
-OPERATIONS is the table, and a new long operation has to join it. Each row has two cases, each on a cluster of its own
-and beside a write load:
+The classes are the rows of a table, and a new long operation has to join it. CMakeLists.txt declares the cases of each
+row as separate tests. A case runs on a cluster of its own, beside a write load:
 
 - slow: the operation lasts twice as long as its longest limit. It ends, nothing is undone or begun again, other clients
   keep committing, and the status shows its progress.
 - hung: its peer hangs. The operation is given up, with its reason.
 
-    long_operations_test.py [PROGRAMS] SLOW_LINK_LIBRARY [Repair Split.hung ...]
+    long_operations_test.py [PROGRAMS] SLOW_LINK_LIBRARY ROW slow|hung
 """
 
 import contextlib
@@ -21,8 +21,6 @@ import sys
 import threading
 import time
 import unittest
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import harness
@@ -32,10 +30,7 @@ from harness.long_operation import DEADLINE, KiB, MiB, Operation
 from harness.slowed import FAST, STOPPED, Bucket, Pace, SlowLink
 
 LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
-CHOSEN = [sys.argv.pop() for _ in sys.argv[1:]]
-# Two cores can serve eight clusters. A case of regions has two of them.
-SINGLE_CLUSTER_CASES, REGION_CASES = 4, 2
-SETTING_UP = threading.Semaphore(2)  # only that takes much of the processor
+ROW, CASE = sys.argv.pop(1), sys.argv.pop(1)
 
 
 # --- Copies of a segment. The controller undoes one that has made no progress for 30 s + 30 s.
@@ -80,7 +75,6 @@ class RepairWithoutAZone(Repair):
     """Only the end of the copy restores the write quorum."""
 
     allows_commits = False
-    reason = ""
 
     def start(self) -> None:
         super().start()
@@ -377,11 +371,6 @@ class LargeUpdate(Operation):
         return super().has_ended()
 
 
-# The longest come first.
-OPERATIONS = [Repair, RepairWithoutAZone, Drain, Move, NewRegion, RejoiningRegion, ReturningMember, Split,
-              ArchiveSnapshot, Backup, Export, ExportFromStorage, Dump, DumpAtAReader, LargeUpdate]
-
-
 def slow(operation: Operation) -> None:
     began = time.monotonic()
     periods_with_commits, shown = set(), set()
@@ -412,35 +401,26 @@ def slow(operation: Operation) -> None:
 
 
 def hung(operation: Operation) -> None:
-    wait_until(operation.progress, "progress", DEADLINE)
+    def has_progressed() -> object:
+        operation.check_command()
+        return operation.progress()
+
+    assert operation.reason, "the row names no reason"
+    wait_until(has_progressed, "progress", DEADLINE)
     told = operation.hang()
     assert re.search(operation.reason, told, re.DOTALL), told
 
 
-def run(kind: type[Operation], case: Callable[[Operation], None]) -> None:
-    began = time.monotonic()
-    with contextlib.ExitStack() as cleanups:
-        operation = kind(cleanups)
-        with SETTING_UP:
+class LongOperation(unittest.TestCase):
+    def test_slow_work_ends_and_hung_work_is_given_up(self) -> None:
+        case = {"slow": slow, "hung": hung}[CASE]
+        with contextlib.ExitStack() as cleanups:
+            operation = globals()[ROW](cleanups)
             operation.start_cluster()
             operation.fill()
-        operation.start_load()
-        operation.start()
-        case(operation)
-    print(f"{kind.__name__}.{case.__name__} has passed in {time.monotonic() - began:.0f} s", flush=True)
-
-
-class LongOperations(unittest.TestCase):
-    def test_slow_work_ends_and_hung_work_is_given_up(self) -> None:
-        cases = {f"{kind.__name__}.{case.__name__}": (kind, case)
-                 for kind in OPERATIONS for case in (slow, hung) if case is slow or kind.reason}
-        names = [name for name in cases if not CHOSEN or {name, *name.split(".")} & set(CHOSEN)]
-        self.assertTrue(names, f"the cases are {', '.join(cases)}")
-        with ThreadPoolExecutor(SINGLE_CLUSTER_CASES) as single, ThreadPoolExecutor(REGION_CASES) as regions:
-            pools = {name: regions if issubclass(cases[name][0], NewRegion) else single for name in names}
-            for name, result in [(name, pool.submit(run, *cases[name])) for name, pool in pools.items()]:
-                with self.subTest(name):
-                    result.result()
+            operation.start_load()
+            operation.start()
+            case(operation)
 
 
 if __name__ == "__main__":
