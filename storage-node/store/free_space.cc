@@ -3,12 +3,14 @@
 
 #include <fcntl.h>
 #include <spdlog/spdlog.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -29,6 +31,8 @@ constexpr uint64_t kAmpleQuotaBytes = 1ull << 30, kNearQuotaBytes = 384ull << 20
 constexpr uint64_t kProbeStepBytes = 4ull << 20;
 constexpr absl::Duration kCountInterval = absl::Milliseconds(200);
 constexpr absl::Duration kNearInterval = absl::Seconds(2), kFarInterval = absl::Seconds(30);
+// Another program, or a node that hangs, can keep the turn to measure only for this long.
+constexpr absl::Duration kLongestTurn = absl::Seconds(30);
 // A write counts as refused after one second, and fails after two.
 constexpr absl::Duration kRetryDelay = absl::Milliseconds(20);
 constexpr int kRefusalsToBelieve = 50, kRefusalsToFail = 100;
@@ -69,6 +73,22 @@ uint64_t OccupiedBytes(const std::string& directory) {
       bytes += info.st_blocks * S_BLKSIZE;
   }
   return bytes;
+}
+
+// Nodes that measured together would each find only a share of the quota. They therefore take turns
+// by locking the topmost folder of their file system. Returns nothing while another process has the
+// turn. Where the folder cannot be locked, it is every node's turn.
+std::optional<file::File> TryTakeTurn(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::path folder = std::filesystem::canonical(directory, error);
+  struct stat own = {};
+  if (error || stat(folder.c_str(), &own) != 0) return file::File();
+  for (struct stat above = {}; folder.has_relative_path(); folder = folder.parent_path()) {
+    if (stat(folder.parent_path().c_str(), &above) != 0 || above.st_dev != own.st_dev) break;
+  }
+  file::File top = file::File::Open(folder, O_RDONLY | O_DIRECTORY).value_or(file::File());
+  if (flock(top.fd(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return std::nullopt;
+  return top;
 }
 
 }  // namespace
@@ -146,19 +166,25 @@ void FreeSpace::NoteQuota() {
 }
 
 // What others write on the disk may or may not count against the quota, and only a measurement
-// tells. A measurement may in turn be too low, because another node is measuring. So the quota
-// falls only as far as both agree: by what others still occupy when the scratch files have gone.
+// tells. A measurement may be too low, because a node in another container shares no turns and is
+// measuring too. So the quota falls only as far as both agree: by what others still occupy when the
+// scratch files have gone.
 absl::Duration FreeSpace::Step() {
   if (quota_ == kNoQuota) return absl::InfiniteDuration();
+  // The disk is read within the turn, so that another node's scratch file causes no measurement.
+  std::optional<file::File> turn = TryTakeTurn(options_.directory);
   const auto count = [this] { return DiskBytes() + (used_ = OccupiedBytes(options_.directory)); };
   const uint64_t left_before = count(), used_before = used_, free = Remainder(quota_, used_);
+  const Instant began = run::Now();
+  turn_missed_at_ = turn ? std::nullopt : std::optional(turn_missed_at_.value_or(began));
+  if (turn_missed_at_ && began < *turn_missed_at_ + kLongestTurn) return kCountInterval;
   left_by_others_ = std::max(left_by_others_, left_before);
   const bool have_others_written = left_by_others_ - left_before > free / 8 + kProbeStepBytes;
-  const Instant began = run::Now();
   const absl::Duration interval = free < kNearQuotaBytes ? kNearInterval : kFarInterval;
   if (!have_others_written && began < rested_at_ + interval) return kCountInterval;
 
   const uint64_t measured = Probe();
+  turn.reset();
   // Where the file has to be written, measuring takes only a small share of the time.
   rested_at_ = began + 20 * (run::Now() - began);
   if (measured >= kAmpleQuotaBytes) {

@@ -7,7 +7,8 @@
 //
 // Other files may share the quota, and it may be raised. The node therefore measures it again, by
 // filling a scratch file, from time to time and when others have taken much of the disk. That uses
-// the quota up for a moment, so a refused write of any node is repeated before it counts.
+// the quota up for a moment, so the nodes of a disk take turns, and a refused write of any node is
+// repeated before it counts.
 //
 // Two files hold space. The ballast is small and outlasts a restart, so that a store can open on a
 // disk that others have filled. The other one has no name, and keeps the space for deleting rows
@@ -19,6 +20,7 @@
 #include <atomic>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 
 #include "common/base/instant.h"
 #include "common/file/file.h"
@@ -67,8 +69,9 @@ class FreeSpace final : public file::QuotaHandler {
   std::atomic<uint64_t> probed_ = 0;  // The scratch file has this size now.
   // Of the task's thread: the disk's bytes that others had left at the last measurement.
   uint64_t left_by_others_ = 0;
-  Instant rested_at_ = Instant::Min();  // The interval until the next one counts from then.
-  run::PeriodicTask task_;              // last: it uses the others
+  Instant rested_at_ = Instant::Min();     // The interval until the next one counts from then.
+  std::optional<Instant> turn_missed_at_;  // Others have had the turn to measure since then.
+  run::PeriodicTask task_;                 // last: it uses the others
 };
 
 }  // namespace sextant::storage

@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import signal
 import socket
 import sys
@@ -89,6 +90,12 @@ class Machines(AgentsTest):
 
 @needs_mounts
 class Quota(ClusterTest):
+    def least_free_bytes(self):
+        nodes = json.loads((self.folder / "cluster.json").read_text())["nodes"]
+        pages = [urllib.request.urlopen(f"http://{node['metrics']}/metrics").read().decode()
+                 for node in nodes if node["role"] == "storage"]
+        return min(float(re.search(r"^sextant_storage_disk_free_bytes\S* (\S+)", page, re.M)[1]) for page in pages)
+
     def test_rows_can_be_deleted_at_a_quota(self):
         mount(self, self.folder, "900m")
         self.addCleanup(self.attempt, "cluster", "down", "--grace-ms", "1")
@@ -118,8 +125,11 @@ class Quota(ClusterTest):
         while "space" not in insert():
             pass
         self.assertTrue(any("a disk quota limits" in log.read_text() for log in logs))
+        freed = other.stat().st_size
         other.unlink()
         self.until(insert, "")
+        # Nodes that measured at the same time would each find only a share.
+        self.until(lambda: self.least_free_bytes() > freed * 3 / 4, True)
         self.sextant("consumer", "add", "replica")
 
         with neighbour.open("w") as sparse:
