@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <spdlog/spdlog.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/prng.h"
 #include "common/file/scratch.h"
 #include "common/run/clock.h"
@@ -75,22 +75,6 @@ uint64_t OccupiedBytes(const std::string& directory) {
   return bytes;
 }
 
-// Nodes that measured together would each find only a share of the quota. They therefore take turns
-// by locking the topmost folder of their file system. Returns nothing while another process has the
-// turn. Where the folder cannot be locked, it is every node's turn.
-std::optional<file::File> TryTakeTurn(const std::string& directory) {
-  std::error_code error;
-  std::filesystem::path folder = std::filesystem::canonical(directory, error);
-  struct stat own = {};
-  if (error || stat(folder.c_str(), &own) != 0) return file::File();
-  for (struct stat above = {}; folder.has_relative_path(); folder = folder.parent_path()) {
-    if (stat(folder.parent_path().c_str(), &above) != 0 || above.st_dev != own.st_dev) break;
-  }
-  file::File top = file::File::Open(folder, O_RDONLY | O_DIRECTORY).value_or(file::File());
-  if (flock(top.fd(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return std::nullopt;
-  return top;
-}
-
 }  // namespace
 
 FreeSpace::FreeSpace(RocksDbStoreOptions options)
@@ -106,7 +90,14 @@ uint64_t FreeSpace::DiskBytes() const {
                              : FreeDiskBytes(options_.directory).value_or(0) + probed_;
 }
 
-uint64_t FreeSpace::Bytes() const { return std::min(DiskBytes(), Remainder(quota_, used_)); }
+// The sharers mostly store copies of the same data, so each is assumed to have grown as this node
+// has. Otherwise each would spend all that it last found, including the space for deleting rows.
+uint64_t FreeSpace::QuotaBytes() const {
+  const uint64_t used = used_;
+  return Remainder(quota_, used + other_sharers_ * Remainder(used, used_when_measured_));
+}
+
+uint64_t FreeSpace::Bytes() const { return std::min(DiskBytes(), QuotaBytes()); }
 
 void FreeSpace::HoldBallast() {
   const std::lock_guard lock(ballast_mutex_);
@@ -141,7 +132,7 @@ void FreeSpace::HoldReserve() {
     reserve_ = *std::move(reserve);
   } else if (errno == EDQUOT || errno == ENOSPC) {
     *reserve = {};
-    NoteQuota();  // The disk has the space, so the node has started close to a quota.
+    NoteQuota(0);  // The disk has the space, so the node has started close to a quota.
   }
 }
 
@@ -150,17 +141,20 @@ void FreeSpace::WatchQuota() {
   task_.Start("disk-quota", [this] { return Step(); });
 }
 
+// A single refusal may come from another node's scratch file, so it says nothing about the free
+// space. But it shows that there is a quota, which a node must not go on spending blindly.
 bool FreeSpace::AwaitSpace(int* refusals) {
-  if (probed_ == 0 && ++*refusals == kRefusalsToBelieve) NoteQuota();
+  if (quota_ == kNoQuota && !was_refused_.exchange(true)) task_.WakeNow();
+  if (probed_ == 0 && ++*refusals == kRefusalsToBelieve) NoteQuota(0);
   run::Pause(kRetryDelay);
   return *refusals < kRefusalsToFail;
 }
 
-void FreeSpace::NoteQuota() {
-  used_ = OccupiedBytes(options_.directory);
+void FreeSpace::NoteQuota(uint64_t free) {
+  used_when_measured_ = used_ = OccupiedBytes(options_.directory);
   const std::lock_guard lock(reserve_mutex_);
   const uint64_t freed = reserve_.is_open() ? std::exchange(reserve_, {}).Size().value_or(0) : 0;
-  if (quota_.exchange(used_ + freed) == kNoQuota)
+  if (quota_.exchange(used_ + free + freed) == kNoQuota)
     spdlog::warn("store: a disk quota limits the free space of {}", options_.directory);
   task_.WakeNow();
 }
@@ -170,31 +164,40 @@ void FreeSpace::NoteQuota() {
 // measuring too. So the quota falls only as far as both agree: by what others still occupy when the
 // scratch files have gone.
 absl::Duration FreeSpace::Step() {
-  if (quota_ == kNoQuota) return absl::InfiniteDuration();
+  if (quota_ == kNoQuota && !was_refused_) return absl::InfiniteDuration();
+  sharers_.Join(options_.directory);
   // The disk is read within the turn, so that another node's scratch file causes no measurement.
-  std::optional<file::File> turn = TryTakeTurn(options_.directory);
+  const bool has_turn = sharers_.TryTakeTurn();
+  absl::Cleanup end_turn = [this] { sharers_.EndTurn(); };
+  other_sharers_ = sharers_.CountOthers();
   const auto count = [this] { return DiskBytes() + (used_ = OccupiedBytes(options_.directory)); };
-  const uint64_t left_before = count(), used_before = used_, free = Remainder(quota_, used_);
+  const uint64_t left_before = count(), used_before = used_, free = QuotaBytes();
   const Instant began = run::Now();
-  turn_missed_at_ = turn ? std::nullopt : std::optional(turn_missed_at_.value_or(began));
+  turn_missed_at_ = has_turn ? std::nullopt : std::optional(turn_missed_at_.value_or(began));
   if (turn_missed_at_ && began < *turn_missed_at_ + kLongestTurn) return kCountInterval;
   left_by_others_ = std::max(left_by_others_, left_before);
   const bool have_others_written = left_by_others_ - left_before > free / 8 + kProbeStepBytes;
   const absl::Duration interval = free < kNearQuotaBytes ? kNearInterval : kFarInterval;
-  if (!have_others_written && began < rested_at_ + interval) return kCountInterval;
+  const bool is_due = was_refused_ || have_others_written || began >= rested_at_ + interval;
+  if (!is_due) return kCountInterval;
 
   const uint64_t measured = Probe();
-  turn.reset();
+  if (quota_ == kNoQuota && measured < kAmpleQuotaBytes) NoteQuota(measured);
+  was_refused_ = false;
+  std::move(end_turn).Invoke();
   // Where the file has to be written, measuring takes only a small share of the time.
   rested_at_ = began + 20 * (run::Now() - began);
   if (measured >= kAmpleQuotaBytes) {
+    sharers_.Leave();
     quota_ = kNoQuota;
     left_by_others_ = 0;
     HoldReserve();
   } else if (task_.Sleep(kCountInterval)) {
     const uint64_t left = std::max(left_before, count());
     const uint64_t taken = Remainder(std::exchange(left_by_others_, left), left);
-    quota_ = std::max(std::min<uint64_t>(used_before, used_) + measured, Remainder(quota_, taken));
+    const uint64_t used = std::min<uint64_t>(used_before, used_);
+    quota_ = std::max(used + measured, Remainder(quota_, taken));
+    used_when_measured_ = used;
   }
   return kCountInterval;
 }
