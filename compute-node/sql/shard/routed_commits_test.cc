@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 #include <string>
 
@@ -165,6 +166,26 @@ TEST_F(RoutedCommitsTest, ASettingHoldsOnAShardThatHasNotAppliedItsCommitYet) {
   ASSERT_EQ(admin_.Run("INSERT INTO exact VALUES ('a')"), "");
   for (const ShardNumber shard : local_.map().numbers())
     EXPECT_EQ(On(shard, "SELECT s = 'A' FROM exact"), "0;") << "shard " << shard;
+}
+
+// The row locks of a prepared commit are released by such a wait.
+TEST_F(RoutedCommitsTest, TheWaitsForAnOutcomeEndBeforeTheWriteLockPassesOn) {
+  std::atomic<bool> has_ended = false;
+  absl::Notification granted;
+  local_.SetFilter([&](const Step& step) {
+    if (step.kind != Step::kApply) return true;
+    const auto writer = local_.writer(step.shard.value());
+    writer->engine.WhenFinished(step.promise.id, absl::InfiniteDuration(),
+                                [&](const auto&) { has_ended = true; });
+    writer->lock.Acquire(absl::Minutes(1), [&](const auto&) {
+      EXPECT_TRUE(has_ended);
+      granted.Notify();
+    });
+    return true;
+  });
+  EXPECT_EQ(admin_.Run("CREATE TABLE t(v INT)"), "");
+  granted.WaitForNotification();
+  local_.SetFilter(nullptr);
 }
 
 }  // namespace

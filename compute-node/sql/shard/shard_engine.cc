@@ -150,11 +150,13 @@ void ShardEngine::Unblock(Lock& lock) {
   const std::map<uint64_t, Wait> waits = std::exchange(waits_, {});
   const Lsn floor = participant_.read_floor();
   lock.unlock();
-  guard.Release();
   for (const auto& [number, wait] : waits) {
     timers_.Cancel(wait.timer);
     wait.done(floor);
   }
+  // One of the waits releases the commit's row locks. The next holder of the write lock must not
+  // meet them, because a definition cannot yield to wait for a row, and would fail.
+  guard.Release();
   lock.lock();
 }
 

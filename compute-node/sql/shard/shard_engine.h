@@ -104,7 +104,7 @@ class ShardEngine final : public SqlEngine {
   absl::Status LookForPrepare(Lock& lock);
   absl::Status AskHome(Lock& lock);
   absl::Status AppendVerdict(Lock& lock);
-  // Passes the write lock on if the participant no longer keeps it, and wakes the reads.
+  // Ends the waits, and then passes the write lock on if the participant no longer keeps it.
   void Unblock(Lock& lock);
   void AwaitOutcome(Lock lock, absl::Duration timeout, LsnCallback done);
   // Sends the replies that were held back, if the hold is over. Releases the lock.
