@@ -94,11 +94,9 @@ std::string DoesWhat(const RegionView& view) {
   if (view.is_replaced()) return "is replaced";
   if (view.outdated_by != 0 && rpc::RoleOf(view.status) == RoleKind::kWriter) return "is outdated";
   const v1::MirrorProgress& mirror = view.status.mirror();
-  if (!view.mirrors() && !mirror.has_progress_seconds()) {
-    return Text(view.status.role(), ", ", view.status.phase());
-  }
   if (mirror.stands_still()) return "stands still";
   if (mirror.has_progress_seconds()) return Text("copies ", mirror.region());
+  if (!view.mirrors()) return Text(view.status.role(), ", ", view.status.phase());
   return mirror.trouble().empty() ? Text("follows ", mirror.region()) : "follows none";
 }
 

@@ -15,6 +15,22 @@ constexpr absl::Duration kStandstill = absl::Seconds(5);
 // The mirror learns of a copy's progress only every few seconds.
 constexpr absl::Duration kCopyStandstill = absl::Seconds(30);
 
+// Returns why nothing becomes durable in this region, or an empty text.
+std::string CauseOfStandstill(const compute::VolumeStatus& volume,
+                              const MirrorObservation& observed) {
+  if (volume.phase == compute::VolumePhase::kWaiting && volume.opening_time >= kStandstill) {
+    return Text("the mirror has been unable to open its volume for ",
+                absl::ToInt64Seconds(volume.opening_time), " s: ", volume.detail);
+  }
+  if (IsBlocked(volume)) {
+    return Text("the mirror has no write quorum: ", View(volume.verdict.message()));
+  }
+  if (observed.waited < kStandstill) return "";
+  return Text("the log that has arrived has not become durable for ",
+              absl::ToInt64Seconds(observed.waited), " s", observed.trouble.empty() ? "" : ": ",
+              observed.trouble);
+}
+
 }  // namespace
 
 void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObservation& observed,
@@ -30,14 +46,7 @@ void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObserva
             : "the copy of the volume is making progress");
     return;
   }
-  std::string standstill =
-      IsBlocked(volume) ? Text("the mirror has no write quorum: ", View(volume.verdict.message()))
-                        : "";
-  if (standstill.empty() && observed.waited >= kStandstill) {
-    standstill = Text("the log that has arrived has not become durable for ",
-                      absl::ToInt64Seconds(observed.waited), " s",
-                      observed.trouble.empty() ? "" : ": ", observed.trouble);
-  }
+  const std::string standstill = CauseOfStandstill(volume, observed);
   progress->set_stands_still(!standstill.empty());
   progress->set_trouble(standstill.empty() ? observed.trouble : standstill);
   if (!progress->trouble().empty() || volume.phase != compute::VolumePhase::kOpen) return;

@@ -51,5 +51,22 @@ TEST(MirrorReport, ACopyStandsStillOnlyWithoutProgress) {
   EXPECT_THAT(still.trouble(), ::testing::HasSubstr("no progress for 60 s: too few members"));
 }
 
+TEST(MirrorReport, AMirrorThatKeepsWaitingForItsStorageNodesStandsStill) {
+  const auto progress_after = [](compute::VolumePhase phase, absl::Duration opening_time) {
+    compute::VolumeStatus volume{.phase = phase};
+    volume.opening_time = opening_time;
+    volume.detail = "no storage node has answered";
+    v1::MirrorProgress progress;
+    FillMirrorProgress(volume, {}, &progress);
+    return progress;
+  };
+  const v1::MirrorProgress still = progress_after(compute::VolumePhase::kWaiting, absl::Minutes(1));
+  EXPECT_TRUE(still.stands_still());
+  EXPECT_THAT(still.trouble(), ::testing::HasSubstr("for 60 s: no storage node has answered"));
+  EXPECT_FALSE(progress_after(compute::VolumePhase::kWaiting, absl::Seconds(1)).stands_still());
+  EXPECT_FALSE(progress_after(compute::VolumePhase::kRecovering, absl::Minutes(1)).stands_still());
+  EXPECT_FALSE(progress_after(compute::VolumePhase::kOpen, absl::Minutes(1)).stands_still());
+}
+
 }  // namespace
 }  // namespace sextant::server

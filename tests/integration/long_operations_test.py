@@ -262,7 +262,8 @@ class NewRegion(Holder):
     flags = {"SEXTANT_REPAIR_RATE": "64KiB", "SEXTANT_MAX_UNACKED_REDO": "2MiB", "SEXTANT_REDO_RING": "1MiB",
              "SEXTANT_MAX_SNAPSHOT_AGE_S": str(limit)}
     row_bytes = 200 * KiB
-    reason = r"stands still.*made no progress for \d+ s"
+    # Soon after its hold has ended, the mirror opens the volume again for a new copy, and waits for the same nodes.
+    reason = r"stands still.*(made no progress|been unable to open its volume) for \d+ s"
     copying = "us"
     copies_before = 0
 
