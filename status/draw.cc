@@ -89,8 +89,7 @@ void DrawWriter(const admin::ClusterStatus& cluster, Canvas* out) {
   out->EndLine();
   if (status.detail() != status.phase()) out->AddNote(status.detail());
   const std::string& trouble = status.mirror().trouble();
-  const bool repeats_note = (": " + trouble).ends_with(": " + status.detail());
-  if (trouble.empty() || repeats_note) return;
+  if (trouble.empty() || trouble == status.detail()) return;
   const bool copies = status.mirror().has_progress_seconds() && !status.mirror().stands_still();
   out->Add("region   ")
       .Add(copies ? "does not follow yet" : "does not follow", copies ? Tone::kWarning : Tone::kBad)
