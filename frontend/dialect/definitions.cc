@@ -192,7 +192,7 @@ class DefinitionWriter {
   }
 
   std::string OptionalPath() {
-    return (cursor_.Accept("IF NOT EXISTS") ? "IF NOT EXISTS " : "") + Path();
+    return cursor_.Accept("IF NOT EXISTS") ? "IF NOT EXISTS " + Path() : Path();
   }
 
   // In parentheses, with a note of what the client wrote.

@@ -43,6 +43,15 @@ TEST(DialectTest, ANulByteTravelsAsAValue) {
   EXPECT_EQ(plan->sql.hidden[1].position, 2u);
 }
 
+TEST(DialectTest, IfNotExistsIsReadBeforeTheName) {
+  for (const char* sql :
+       {"CREATE TABLE IF NOT EXISTS x(a INT)", "CREATE INDEX IF NOT EXISTS x ON t(a)",
+        "CREATE VIEW IF NOT EXISTS x AS SELECT 1",
+        "CREATE TRIGGER IF NOT EXISTS x AFTER INSERT ON t FOR EACH ROW DELETE FROM u"}) {
+    EXPECT_THAT(Sqlite(sql), ::testing::ContainsRegex("^CREATE [A-Z]+ IF NOT EXISTS .x.")) << sql;
+  }
+}
+
 TEST(DialectTest, ParametersKeepTheirNumbers) {
   EXPECT_EQ(Sqlite("SELECT a FROM t WHERE b = ? LIMIT ?, ?"),
             "SELECT a FROM t WHERE b = ? LIMIT ?3 OFFSET ?2");
