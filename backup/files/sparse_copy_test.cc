@@ -43,7 +43,8 @@ class SparseFileTest : public ::testing::Test {
     };
     SparseWriter writer(page_bytes, append, {});
     for (const auto& [number, image] : pages) EXPECT_OK(writer.Add(number, image));
-    EXPECT_EQ(FileBytes(writer.Finish(Lsn(1)).value()), bytes.size());
+    const auto written = writer.Finish(Lsn(1)).value();
+    EXPECT_EQ(FileBytes(written), bytes.size());
     EXPECT_OK(file::WriteAtomically(path_, bytes));
     return bytes;
   }

@@ -72,7 +72,8 @@ class ClusterShardsTest : public ::testing::Test {
   // Moves 10 from shard 0 to shard 2, and loses the steps of these kinds.
   std::optional<sql::Error> TransferWithout(const std::set<Step::Kind>& lost) {
     shards_.SetFilter([lost](const Step& step) { return !lost.contains(step.kind); });
-    EXPECT_EQ(Add(router_, 0, -10) + Add(router_, 2, 10), "");
+    EXPECT_EQ(Add(router_, 0, -10), "");
+    EXPECT_EQ(Add(router_, 2, 10), "");
     return router_->Commit();
   }
 
@@ -81,7 +82,8 @@ class ClusterShardsTest : public ::testing::Test {
     const Router other = NewRouter();
     EXPECT_EQ(Add(other, 0, -1), "");
     auto crossing = std::async(std::launch::async, [&] { return Add(router, 0, 5); });
-    EXPECT_EQ(Add(other, 2, 1, id_on_shard_2) + Commit(other), "");
+    EXPECT_EQ(Add(other, 2, 1, id_on_shard_2), "");
+    EXPECT_EQ(Commit(other), "");
     return crossing.get();
   }
 
@@ -175,7 +177,8 @@ TEST_F(ClusterShardsTest, TheGuardUndoesASingleWriteOfAForeignRow) {
 }
 
 TEST_F(ClusterShardsTest, APrepareAndADecisionDoNotWaitForOtherCommits) {
-  EXPECT_EQ(Add(router_, 0, -10) + Add(router_, 2, 10), "");
+  EXPECT_EQ(Add(router_, 0, -10), "");
+  EXPECT_EQ(Add(router_, 2, 10), "");
   const int prepared = shards_.volume(0).ended_groups();
   const int home = shards_.volume(2).ended_groups();
   EXPECT_EQ(Commit(router_), "");
@@ -192,7 +195,8 @@ TEST_F(ClusterShardsTest, NamedLocksLastAsLongAsTheirRouterAndTheWriterOfShardZe
   const Router other = NewRouter();
   EXPECT_EQ(take(router_), "1 held");
   router_->UseSettings({{"PRAGMA foreign_keys = ON"}});
-  EXPECT_EQ(Add(router_, 0, 1) + Commit(router_), "");
+  EXPECT_EQ(Add(router_, 0, 1), "");
+  EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(take(other), "0");
   shards_.FailOver(0);
   EXPECT_EQ(take(router_), "error");
@@ -203,7 +207,9 @@ TEST_F(ClusterShardsTest, ADeferredViolationOnAnyShardUndoesAll) {
   router_->UseSettings({{"PRAGMA foreign_keys = ON"}});
   OnEach("CREATE TABLE card(account REFERENCES account DEFERRABLE INITIALLY DEFERRED)");
   for (uint32_t bad = 0; bad < kShards; ++bad) {
-    EXPECT_EQ(Add(router_, 0, 1) + Add(router_, 1, 1) + Add(router_, 2, 1), "");
+    EXPECT_EQ(Add(router_, 0, 1), "");
+    EXPECT_EQ(Add(router_, 1, 1), "");
+    EXPECT_EQ(Add(router_, 2, 1), "");
     EXPECT_EQ(Ask(router_, Scope::kTransaction, bad, "INSERT INTO card VALUES(9)"), "");
     const std::optional<sql::Error> error = router_->Commit();
     ASSERT_TRUE(error.has_value());
@@ -260,7 +266,8 @@ TEST_F(ClusterShardsTest, ACopyOfAPreparedShardDropsThePrepare) {
 }
 
 TEST_F(ClusterShardsTest, AShardThatWasOnlyReadAndFailsOverStopsTheCommit) {
-  EXPECT_EQ(Ask(router_, Scope::kTransaction, 0, kBalance) + Add(router_, 1, 1), "100");
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 0, kBalance), "100");
+  EXPECT_EQ(Add(router_, 1, 1), "");
   shards_.FailOver(0);
   const std::optional<sql::Error> error = router_->Commit();
   ASSERT_TRUE(error.has_value());
@@ -283,15 +290,18 @@ TEST_F(ClusterShardsTest, AFenceThatAShardMeetsInAReadIsNoFenceOfTheRouter) {
 
 TEST_F(ClusterShardsTest, CrossingTransactionsBothCommitByAReplay) {
   EXPECT_EQ(Add(router_, 2, -5), "");
-  EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "SAVEPOINT s") + Add(router_, 2, 1000), "");
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "SAVEPOINT s"), "");
+  EXPECT_EQ(Add(router_, 2, 1000), "");
   EXPECT_EQ(CrossWith(router_, /*id_on_shard_2=*/2), "");
-  EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "ROLLBACK TO s") + Commit(router_), "");
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "ROLLBACK TO s"), "");
+  EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(OnEach(kBalance), "104 100 96 ");
 }
 
 TEST_F(ClusterShardsTest, OfTwoTransactionsThatCrossOnTheSameRowsOneFails) {
   const Router other = NewRouter();
-  EXPECT_EQ(Add(router_, 2, -5) + Add(other, 0, -5), "");
+  EXPECT_EQ(Add(router_, 2, -5), "");
+  EXPECT_EQ(Add(other, 0, -5), "");
   const auto finish = [](const Router& router, uint32_t shard) {
     const std::string error = Add(router, shard, 5);
     if (!error.empty()) router->Rollback();
@@ -321,16 +331,22 @@ TEST_F(ClusterShardsTest, ATransactionThatCannotBeReplayedGivesWay) {
   EXPECT_EQ(Add(other, 0, -1), "");
   EXPECT_TRUE(Add(router_, 0, 1).starts_with(Text("error ", kConflict)));
   router_->Rollback();
-  EXPECT_EQ(Add(other, 2, 1) + Commit(other), "");
+  EXPECT_EQ(Add(other, 2, 1), "");
+  EXPECT_EQ(Commit(other), "");
 }
 
 TEST_F(ClusterShardsTest, ACutKeepsItsMomentAndCanBecomeATransaction) {
   const Router other = NewRouter();
   EXPECT_EQ(Ask(router_, Scope::kCut, 1, kBalance), "100");
-  EXPECT_EQ(Add(other, 0, -1) + Add(other, 2, 1) + Commit(other), "");
-  EXPECT_EQ(Add(router_, 0, 7) + Commit(router_), "");
+  EXPECT_EQ(Add(other, 0, -1), "");
+  EXPECT_EQ(Add(other, 2, 1), "");
+  EXPECT_EQ(Commit(other), "");
+  EXPECT_EQ(Add(router_, 0, 7), "");
+  EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(Ask(router_, Scope::kCut, 1, kBalance), "100");
-  EXPECT_EQ(Add(other, 0, -1) + Add(other, 2, 1) + Commit(other), "");
+  EXPECT_EQ(Add(other, 0, -1), "");
+  EXPECT_EQ(Add(other, 2, 1), "");
+  EXPECT_EQ(Commit(other), "");
   EXPECT_EQ(Ask(router_, Scope::kCut, 0, kBalance), "106");
   EXPECT_EQ(Ask(router_, Scope::kAlone, 0, kBalance), "105");
   EXPECT_TRUE(Add(router_, 1, 7).starts_with(Text("error ", kConflict)));
@@ -340,8 +356,10 @@ TEST_F(ClusterShardsTest, AConcurrentTransactionTakesNoWriteLockOnOneShard) {
   const Router other = NewRouter();
   router_->BeginConcurrent();
   EXPECT_EQ(Add(router_, 2, 5), "");
-  EXPECT_EQ(Add(other, 2, 1, /*id=*/2) + Commit(other), "");
-  EXPECT_EQ(Add(router_, 0, -5) + Commit(router_), "");
+  EXPECT_EQ(Add(other, 2, 1, /*id=*/2), "");
+  EXPECT_EQ(Commit(other), "");
+  EXPECT_EQ(Add(router_, 0, -5), "");
+  EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(OnEach(kBalance), "95 100 106 ");
 }
 
@@ -351,7 +369,8 @@ TEST_F(ClusterShardsTest, APreparedCommitKeepsItsRowLocksUntilItsOutcome) {
   other->BeginConcurrent();
   EXPECT_EQ(Ask(other, Scope::kTransaction, 2, "SELECT 1 FROM account"), "1");
   std::string meanwhile;
-  EXPECT_EQ(Add(router_, 0, -10) + Add(router_, 2, 10), "");
+  EXPECT_EQ(Add(router_, 0, -10), "");
+  EXPECT_EQ(Add(router_, 2, 10), "");
   shards_.SetFilter([&](const Step& step) {
     if (step.kind == Step::kDecide) meanwhile = Ask(other, Scope::kTransaction, 2, lock);
     return true;
@@ -455,7 +474,8 @@ TEST_F(ClusterShardsTest, ALowerShardThatIsPreparedMakesATransactionYield) {
   EXPECT_TRUE(TransferWithout({Step::kDecide, Step::kAsk}).has_value());
   EXPECT_EQ(Add(router_, 2, 1), "");
   shards_.SetFilter(nullptr);
-  EXPECT_EQ(Add(router_, 0, -1) + Commit(router_), "");
+  EXPECT_EQ(Add(router_, 0, -1), "");
+  EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(OnEach(kBalance), "99 100 101 ");
 }
 

@@ -103,7 +103,8 @@ void SegmentDriver::Append(FuzzInput* in) {
 
 void SegmentDriver::RaiseEpoch(FuzzInput* in) {
   const uint8_t how = in->Byte();
-  protocol::RaiseEpochRequest request = Raise(in->Number(), in->Number());
+  const uint64_t epoch = in->Number();
+  protocol::RaiseEpochRequest request = Raise(epoch, in->Number());
   request.truncations = SomeTruncations(in);
   if ((how & 1) != 0) request.segment.pg = PgId(in->Byte());
   saw_truncation_ |= !request.truncations.empty();

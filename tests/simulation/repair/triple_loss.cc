@@ -172,13 +172,14 @@ void TripleLoss::Disturb() {
   ComputeHost* host = world_.computes[sim_.rng.Below(world_.computes.size())];
   StorageHost& node = *(*world_.nodes)[sim_.rng.Below(world_.nodes->size())];
   switch (sim_.rng.Below(5)) {
-    case 0:  // the repair dies, at once or in one of its last phases
+    case 0: {  // the repair dies, at once or in one of its last phases
       if (!repairer_->is_up() || repairer_->is_open()) return;
       sim_.Count(Rare::kRepairInterrupted);
       if (sim_.rng.OneIn(2)) return repairer_->Kill();
-      return repairer_->KillIn(sim_.rng.OneIn(2) ? compute::Recovery::Phase::kWriteBack
-                                                 : compute::Recovery::Phase::kTruncate,
-                               1 << sim_.rng.Below(5));
+      const auto phase = sim_.rng.OneIn(2) ? compute::Recovery::Phase::kWriteBack
+                                           : compute::Recovery::Phase::kTruncate;
+      return repairer_->KillIn(phase, 1 << sim_.rng.Below(5));
+    }
     case 1:  // a second repair
       return StartRepair(host);
     case 2:  // an ordinary recovery, which knows of no declaration
