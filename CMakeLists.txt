@@ -2,12 +2,19 @@
 # sextant_core_library, which refuses at configure time to link anything that is not core.
 #
 # In another project (FetchContent, add_subdirectory) only the client library is built, as sextant::client.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sextant VERSION 0.8.0 LANGUAGES C CXX DESCRIPTION "A storage-replicated log for databases, with SQL")
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Sextant needs GCC 16 or later, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Remove the build folder, and name another compiler in CC and CXX (docs/guides/install.md).")
+endif()
+
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # There are no modules, and the scan would read every source once more.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
@@ -68,6 +75,9 @@ if(NOT SEXTANT_CLIENT_ONLY)
   add_subdirectory(postgres)
   add_subdirectory(bench/generators)
   add_subdirectory(cli)
+  include(SextantRuntime)
+  sextant_carries_runtime(../lib/sextant sextant sextant-storage-node sextant-compute-node sextant-edge-node)
+  sextant_carries_runtime(sextant-sqlite sextant_sqlite_client)
 endif()
 if(SEXTANT_BUILD_TESTS OR SEXTANT_BUILD_BENCH)
   add_subdirectory(tests/support)

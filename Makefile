@@ -162,7 +162,8 @@ package: ## Makes Debian packages of the servers, the command and the client lib
 	@cpack --config $(BUILD)/CPackConfig.cmake -B $(BUILD)/package >$(BUILD)/package.log || { cat $(BUILD)/package.log; exit 1; }
 	@ls -sh $(BUILD)/package/*.deb
 
-releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
+releases: ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
+	@deploy/install-deps.sh --releases
 	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)
 
 test-release: ## Runs the checks of a release that are due; LAST_FEATURE=COMMIT keeps passes across fixes, PARTS=tsan repeats one, PARTS=list shows all

@@ -18,7 +18,7 @@ sextant_library(sextant_backup
                 ALONE shards/merge.cc shards/volume_access.cc shards/volume_copy.cc
                 DEPS sextant_foreign_page_finder sextant_shard_guard sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_raw sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
-                     SQLite::SQLite3 ${ZSTD_LIBRARY})
+                     SQLite3::SQLite3 ${ZSTD_LIBRARY})
 # sextant_archived_changes: row changes out of the archive.
 sextant_library(sextant_archived_changes SOURCES restore/archived_changes.cc DEPS sextant_backup sextant_change_stream)
 # sextant_archived_shards: one cut out of the archives of shards.

@@ -34,7 +34,7 @@ sextant_library(sextant_binlog_engine
                         engine/row_changes.cc engine/row_reader.cc engine/schema_changes.cc
                         engine/sqlite_statement.cc engine/statement_kind.cc engine/statistics_sql.cc
                         engine/table_shape.cc
-                DEPS sextant_sql_text sextant_binlog_log SQLite::SQLite3 absl::btree)
+                DEPS sextant_sql_text sextant_binlog_log SQLite3::SQLite3 absl::btree)
 target_compile_definitions(sextant_binlog_engine PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 
 # sextant_binlog_node: binlogs and relay logs on disk, and a source's and a replica's engine, under sessions.

@@ -11,7 +11,7 @@ sextant_library(sextant_cli RPC
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc sql/wait_line.cc
   DEPS sextant_client sextant_cluster_client sextant_proto sextant_json absl::str_format sextant_backup sextant_process
-       sextant_schema sextant_sqlite_query sextant_status SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_schema sextant_sqlite_query sextant_status SQLite3::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc

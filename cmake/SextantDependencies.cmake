@@ -28,7 +28,7 @@ find_package(yaml-cpp REQUIRED)
 find_package(SQLite3 3.40 REQUIRED)
 set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
 include(CheckLibraryExists)
-check_library_exists(SQLite::SQLite3 sqlite3_preupdate_hook "" SEXTANT_SQLITE_HAS_PREUPDATE_HOOK)
+check_library_exists(SQLite3::SQLite3 sqlite3_preupdate_hook "" SEXTANT_SQLITE_HAS_PREUPDATE_HOOK)
 if(NOT SEXTANT_SQLITE_HAS_PREUPDATE_HOOK)
   unset(SEXTANT_SQLITE_HAS_PREUPDATE_HOOK CACHE)
   message(FATAL_ERROR "${SQLite3_LIBRARY} was built without SQLITE_ENABLE_PREUPDATE_HOOK, which binlog mode needs. "

@@ -20,9 +20,10 @@ add_library(sextant_options INTERFACE)
 target_include_directories(sextant_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(sextant_options INTERFACE -Wall -Wextra -Wno-unused-parameter -Werror=return-type
                                                  -Werror=switch -Wno-missing-field-initializers)
+target_compile_options(sextant_options INTERFACE -Wno-cpp) # Debian's Abseil includes the withdrawn <ciso646>.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
-  # Names of templates as GCC 12 makes them, whose std::stable_sort uses what it has deprecated itself.
-  target_compile_options(sextant_options INTERFACE -fclang-abi-compat=17 -Wno-deprecated-declarations)
+  # Debian's libraries have the names of templates that GCC 12 makes.
+  target_compile_options(sextant_options INTERFACE -fclang-abi-compat=17)
 endif()
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_compile_options(sextant_options INTERFACE -msse4.2)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs what building, testing and checking Sextant needs, from the packages of Debian 12 or 13.
+# Installs what building, testing and checking Sextant needs, from the packages of Debian 12 or 13. GCC 16, CMake 4.4
+# and Node.js 26 are not among them, and must be on the PATH (docs/guides/install.md).
 #
 #   deploy/install-deps.sh             everything
 #   deploy/install-deps.sh --build     only what compiling the programs needs
@@ -10,6 +11,7 @@
 #   deploy/install-deps.sh --ci        the same as --compat, and the programs without which some tests skip
 #   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (libFuzzer)
 #   deploy/install-deps.sh --sanitizers  what `make test-sanitizers` needs on top of everything
+#   deploy/install-deps.sh --releases  the compilers of earlier releases on top of everything, for `make releases`
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
 # Safe to run again: with everything in place it asks dpkg once and ends. Needs root, or sudo.
@@ -30,7 +32,7 @@ else
     libcpp-httplib0.18 libcurl4t64)
 fi
 
-compiler=(clang-19 g++ cmake ninja-build ccache mold pkg-config make git dpkg-dev)
+build_tools=(libc6-dev ninja-build ccache mold pkg-config make git dpkg-dev ca-certificates)
 # Each library, and after it what its CMake config or headers ask for in turn.
 libraries=(
   libgrpc++-dev libgrpc-dev protobuf-compiler protobuf-compiler-grpc libprotobuf-dev
@@ -44,15 +46,14 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   etcd-server # edge-node/routes
   python3-grpcio python3-protobuf # client/python
   python3-pymysql mariadb-client sysbench) # what examples/ need; Go and npm are left out, for their size
-clang_runtimes=(libclang-rt-19-dev llvm-19) # The latter names the functions in a report.
+[[ "${VERSION_CODENAME:-}" != bookworm ]] || testing+=(clang-tidy-22) # Version 14 cannot read C++23.
+clang=(clang-22 libclang-rt-22-dev llvm-22) # The last names the functions in a report.
 # The outside programs that tests/compat starts.
 compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
   python3-pip python3-setuptools python3-wheel percona-toolkit
   mariadb-server-core python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
 optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)
-[[ "${VERSION_CODENAME:-}" != bookworm ]] || optional+=(clang-tidy-22) # It is twice as fast.
-command -v npm >/dev/null || optional+=(npm) # Debian's conflicts with a Node.js from elsewhere
 # With php-cgi and dbconfig-no-thanks, Adminer and phpMyAdmin need no web server and set up no database.
 # The package wordpress does need a web server, so its test only unpacks it.
 frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jdk-headless libmariadb-java
@@ -65,20 +66,21 @@ runtime=(
   ca-certificates # for S3; libcurl only recommends it
 )
 
-packages=("${compiler[@]}" "${libraries[@]}" "${testing[@]}")
+packages=("${build_tools[@]}" "${libraries[@]}" "${testing[@]}")
 option="${1:-}"
 case "$option" in
   "") ;;
-  --build) packages=("${compiler[@]}" "${libraries[@]}") ;;
+  --build) packages=("${build_tools[@]}" "${libraries[@]}") ;;
   --runtime) packages=("${runtime[@]}") ;;
-  --fuzz) packages+=("${clang_runtimes[@]}") ;;
-  --sanitizers) packages+=("${clang_runtimes[@]}" dpkg-dev tcl) ;; # The last two build SQLite from its source.
+  --fuzz) packages+=("${clang[@]}") ;;
+  --sanitizers) packages+=("${clang[@]}" dpkg-dev tcl) ;; # The last two build SQLite from its source.
+  --releases) packages+=(clang-19 g++) ;;
   --peers) packages+=("${peers[@]}") ;;
   --compat) packages+=("${compat[@]}") ;;
   --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;
   --ci) packages+=("${compat[@]}" "${optional[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--build | --runtime | --fuzz | --sanitizers | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--build | --runtime | --fuzz | --sanitizers | --releases | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
 esac
 
 is_known_debian() { [[ "${VERSION_CODENAME:-}" =~ ^(bookworm|trixie)$ ]]; }

@@ -29,10 +29,12 @@ COPY sextant*.deb /packages/
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends systemd /packages/*.deb >/dev/null \
  && sextant version && sextant-storage-node --version && sextant-compute-node --version && sextant-edge-node --version
 COPY libs*.deb python3*.deb /packages/
-RUN apt-get install -y -qq --no-install-recommends g++ make cmake pkg-config sqlite3 curl procps /packages/libs*.deb \
+RUN apt-get install -y -qq --no-install-recommends libc6-dev make pkg-config sqlite3 curl procps /packages/libs*.deb \
  /packages/python3*.deb >/dev/null
 END
 echo "--- install"
+toolchain="${XDG_CACHE_HOME:-$HOME/.cache}/sextant/toolchain"
+deploy/docker/install-toolchain.sh "$toolchain"
 docker build -q --network host --build-arg DEBIAN="$release" -t sextant:package-test "$context" >"$context/log" 2>&1 || { cat "$context/log" >&2; exit 1; }
 
 # systemd wants a part of the control groups to write to: its own, for the container has a view of its own. Mounts
@@ -46,8 +48,8 @@ boot() { # name, options of docker run
 }
 hosts=() number=0
 for name in az1-a az1-b az2-a az2-b az3-a az3-b; do hosts+=(--add-host "$name:127.0.1.$((++number))"); done
-boot "$container" --network none "${hosts[@]}"
-docker exec "$container" /src/tests/package/on_debian.sh
+boot "$container" --network none "${hosts[@]}" -v "$toolchain:$toolchain:ro"
+docker exec "$container" /src/tests/package/on_debian.sh "$toolchain/bin"
 
 docker network create --internal "$container" >/dev/null
 for name in m1 m2 m3; do boot "$container-$name" --hostname "$name" --network "$container" --network-alias "$name"; done

@@ -48,7 +48,7 @@ sextant_library(sextant_fault_operations RPC
                         operations/status_checks.cc operations/change_consumer.cc operations/agent_deployment.cc
                         operations/branch_trial.cc operations/machine_operations.cc operations/static_deployment.cc operations/staging_trial.cc
                         load/producer_load.cc load/record_load.cc operations/partial_failures.cc operations/record_operations.cc
-                DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite::SQLite3)
+                DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite3::SQLite3)
 
 sextant_test(fault_test RPC WHOLE
              SOURCES cluster/write_cache_test.cc history/copies_test.cc history/history_test.cc history/liveness_test.cc

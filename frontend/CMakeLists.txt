@@ -13,7 +13,7 @@ sextant_library(sextant_dialect
                         dialect/grouping.cc dialect/lock_calls.cc dialect/print_stored.cc dialect/show.cc dialect/sql_mode.cc
                         dialect/coercion.cc dialect/literal_rows.cc dialect/names.cc dialect/parameters.cc dialect/safe_updates.cc dialect/stars.cc dialect/trigger_clauses.cc
                 ALONE dialect/parse_write.cc # so that a test can count its calls
-                DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::hash absl::strings absl::statusor)
+                DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite3::SQLite3 absl::hash absl::strings absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
                                         dialect/index_use_test.cc dialect/literals_test.cc
              DEPS sextant_dialect sextant_newer_functions)
@@ -28,7 +28,7 @@ sextant_library(sextant_protocols
                         mysql/statement_runner.cc mysql/statements.cc mysql/statements_locks.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc json_document.cc
                 DEPS sextant_access sextant_dialect sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
-                     SQLite::SQLite3 absl::strings absl::statusor)
+                     SQLite3::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
              SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc
                      mysql/field_test.cc mysql/statements_test.cc json_document_test.cc planetscale/message_test.cc

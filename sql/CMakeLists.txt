@@ -21,7 +21,7 @@ sextant_test(sql_text_test RPC WHOLE
              SOURCES collation/unicode_text_test.cc request/transaction_rules_test.cc request/wire_test.cc
                      text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
                      text/quote_test.cc text/statement_kind_test.cc text/statement_text_test.cc text/table_dialect_test.cc
-             DEPS sextant_sql_wire SQLite::SQLite3)
+             DEPS sextant_sql_wire SQLite3::SQLite3)
 
 if(SEXTANT_CLIENT_ONLY)
   find_package(SQLite3 3.40 QUIET)
@@ -30,7 +30,7 @@ if(SQLite3_FOUND)
   # sextant_sqlite_query: own queries on a SQLite connection, its values and its schema. The client library has it too.
   sextant_library(sextant_sqlite_query SOURCES sqlite/describe_table.cc sqlite/sqlite_query.cc sqlite/value_conversion.cc
                   sqlite/value_order.cc
-                  DEPS sextant_sql_text SQLite::SQLite3)
+                  DEPS sextant_sql_text SQLite3::SQLite3)
   # sextant_page_one: the header of a SQLite database, for whoever copies or follows one.
   sextant_library(sextant_page_one SOURCES sqlite/page_one.cc sqlite/prepare_pointer.cc DEPS sextant_base)
   # sextant_btree: the pages of SQLite's b-trees, and the scans that read them.

@@ -10,7 +10,7 @@ from pathlib import Path
 from tiers import PARTS
 
 HERE = Path(__file__).resolve().parent
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(tiers NONE)
 enable_testing()
 set(SEXTANT_BUILD_TESTS ON)

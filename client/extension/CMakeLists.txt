@@ -2,7 +2,7 @@
 sextant_library(sextant_extension
                 SOURCES complaint.cc database.cc database_file.cc extension.cc forked.cc place.cc read_holds.cc vfs.cc
                 ALONE volume_source.cc
-                DEPS sextant_client sextant_page_one sextant_btree SQLite::SQLite3)
+                DEPS sextant_client sextant_page_one sextant_btree SQLite3::SQLite3)
 target_compile_definitions(sextant_extension PUBLIC SQLITE_CORE)
 sextant_test(extension_test WHOLE SOURCES database_test.cc place_test.cc vfs_test.cc
              DEPS sextant_extension sextant_testing)

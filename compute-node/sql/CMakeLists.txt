@@ -17,7 +17,7 @@ sextant_library(sextant_sql
                 # ALONE: mutants replace them
                 ALONE concurrent/session_locks.cc staging/staged_commit.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_map absl::flat_hash_set absl::statusor
-                     sextant_replication sextant_temp_file sextant_file SQLite::SQLite3 Threads::Threads)
+                     sextant_replication sextant_temp_file sextant_file SQLite3::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE

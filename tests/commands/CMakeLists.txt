@@ -8,7 +8,7 @@ sextant_cases(cli_command_test LONG MATCHING ArchiveHistoryTest FollowerCommandT
               "VolumeRepairTest.(Many|Refuses|TheLast|Works|Repairs|ADisk)")
 sextant_test(changes_command_test USES cluster LABELS integration
              SOURCES changes_test.cc
-             DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json)
+             DEPS sextant::client SQLite3::SQLite3 nlohmann_json::nlohmann_json)
 sextant_cases(changes_command_test LONG MATCHING GoesOnFrom ForcedPromotion ARegionThatLagged AStagedCommit)
 sextant_test(other_engine_test RPC USES cluster LABELS integration
              SOURCES other_engine_test.cc raw_backup_test.cc

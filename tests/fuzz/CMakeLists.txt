@@ -38,7 +38,7 @@ sextant_fuzz_target(changes MUTATIONS 2000 SOURCES changes_target.cc DEPS sextan
 sextant_fuzz_target(mysql MUTATIONS 20000 SOURCES mysql_target.cc DEPS sextant_protocols)
 sextant_fuzz_target(dialect MUTATIONS 20000 SOURCES dialect_target.cc DEPS sextant_dialect sextant_newer_functions)
 sextant_fuzz_target(planetscale MUTATIONS 20000 SOURCES planetscale_target.cc DEPS sextant_protocols)
-sextant_fuzz_target(sql_text MUTATIONS 5000 SOURCES sql_text_target.cc DEPS sextant_sql_text SQLite::SQLite3)
+sextant_fuzz_target(sql_text MUTATIONS 5000 SOURCES sql_text_target.cc DEPS sextant_sql_text SQLite3::SQLite3)
 sextant_fuzz_target(hrana MUTATIONS 10000 SOURCES hrana_target.cc DEPS sextant_protocols)
 sextant_fuzz_target(segment MUTATIONS 20000
                     SOURCES segment_target.cc segment_driver.cc segment_model.cc

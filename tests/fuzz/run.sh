@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs one target under libFuzzer for a bounded time: tests/fuzz/run.sh TARGET SECONDS
 #
-# Builds the preset `fuzz` (it needs libclang-rt-19-dev), starts from the corpus and from what
+# Builds the preset `fuzz` (it needs libclang-rt-22-dev), starts from the corpus and from what
 # earlier runs found, and leaves both new inputs and the input of a crash in build/fuzz/found/TARGET.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -10,7 +10,7 @@ targets=$(cd tests/fuzz/corpus && echo *)
 target="${1:-}" seconds="${2:-60}"
 [[ -n "$target" && -d "tests/fuzz/corpus/$target" && "$seconds" =~ ^[0-9]+$ ]] ||
   { echo "usage: make fuzz TARGET=... SECONDS=...; targets: $targets" >&2; exit 2; }
-compgen -G "$(clang++-19 -print-resource-dir)/lib/*/libclang_rt.fuzzer*" >/dev/null ||
+compgen -G "$(clang++-22 -print-resource-dir)/lib/*/libclang_rt.fuzzer*" >/dev/null ||
   { echo "fuzz: needs libFuzzer: deploy/install-deps.sh --fuzz installs it" >&2; exit 1; }
 
 [[ -f build/fuzz/build.ninja ]] || cmake --preset fuzz >/dev/null

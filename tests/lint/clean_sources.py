@@ -1,7 +1,8 @@
 """Remembers in which sources clang-tidy found nothing: reading all of them takes two cores for about an hour.
 
 What it says of a source depends on the source, on what it includes, on the compiler's flags, the configuration and
-the packages of headers and of clang. A fingerprint holds all of these, whatever the folder of the checkout.
+the packages of headers and of clang, and GCC's standard library. A fingerprint holds all of these, whatever the folder
+of the checkout.
 """
 
 import hashlib
@@ -21,7 +22,8 @@ class CleanSources:
         self.folder = folder
         self.texts: dict[str, str] = {}
         packages = subprocess.run(["dpkg-query", "--show"], capture_output=True, text=True, check=True).stdout
-        self.tools = "".join(TOOL_PACKAGE.findall(packages)) + self.text(os.path.join(root, ".clang-tidy"))
+        gcc = subprocess.check_output(["g++", "-dumpfullversion"], text=True)
+        self.tools = "".join(TOOL_PACKAGE.findall(packages)) + gcc + self.text(os.path.join(root, ".clang-tidy"))
         os.makedirs(folder, exist_ok=True)
 
     def fingerprint(self, sources: list[str], flags: list[str]) -> str:

@@ -79,11 +79,12 @@ def sources_by_target(build: str, new: set[str]) -> dict[tuple[str, str], list[s
 
 @functools.cache
 def tidy_command() -> list[str]:
-    """Version 22 skips the system's headers, which halves the time. It runs the checks of the system's version."""
+    """Version 14 cannot read C++23, so version 22 runs its checks. Clang reads the standard library of `g++`."""
+    gcc = "--extra-arg=--gcc-install-dir=" + os.path.dirname(run(["g++", "-print-libgcc-file-name"]).stdout.strip())
     if not shutil.which("clang-tidy-22"):
-        return ["clang-tidy"]
+        return ["clang-tidy", gcc]
     checks = re.findall(r"^ +(\S+)$", run(["clang-tidy", "--list-checks"]).stdout, re.MULTILINE)
-    return ["clang-tidy-22", "--checks=" + ",".join(["-*", *checks])]
+    return ["clang-tidy-22", gcc, "--checks=" + ",".join(["-*", *checks])]
 
 
 def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str], folder: str) -> str:

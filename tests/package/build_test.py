@@ -15,7 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 COMPILER = sys.argv.pop(1) if __name__ == "__main__" else "c++"
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(tiny CXX)
 list(APPEND CMAKE_MODULE_PATH {modules})
 add_library(spdlog::spdlog INTERFACE IMPORTED)
@@ -114,11 +114,11 @@ class SystemHeadersTest(FolderTest):
 class InstallDepsTest(FolderTest):
     SCRIPT = ROOT / "deploy/install-deps.sh"
 
-    def run_with_cmake(self, status: str) -> str:
+    def run_with_mold(self, status: str) -> str:
         """The script's output if all other packages are installed. Its apt-get refuses everything."""
         packages = set(self.attempt(self.SCRIPT, "--list").stdout.split())
         write(self.folder / "dpkg/status", "".join(
-            f"Package: {name}\nStatus: {status if name == 'cmake' else 'install ok installed'}\nVersion: 1\n"
+            f"Package: {name}\nStatus: {status if name == 'mold' else 'install ok installed'}\nVersion: 1\n"
             "Architecture: all\nMaintainer: none\nDescription: none\n\n" for name in packages))
         for program in ("apt-get", "sudo"):
             write(self.folder / "bin" / program, "#!/bin/sh\nexit 1\n")
@@ -127,11 +127,11 @@ class InstallDepsTest(FolderTest):
                             PATH=f"{self.folder / 'bin'}:{os.environ['PATH']}").stdout
 
     def test_a_held_package_is_installed(self) -> None:
-        self.assertIn("packages are installed", self.run_with_cmake("hold ok installed"))
+        self.assertIn("packages are installed", self.run_with_mold("hold ok installed"))
 
     def test_a_removed_or_unconfigured_package_is_missing(self) -> None:
         for status in ("deinstall ok config-files", "hold ok config-files", "install ok unpacked"):
-            self.assertIn("installing 1 packages: cmake", self.run_with_cmake(status), status)
+            self.assertIn("installing 1 packages: mold", self.run_with_mold(status), status)
 
 
 class OtherSystemTest(FolderTest):
@@ -141,7 +141,7 @@ class OtherSystemTest(FolderTest):
         super().setUp()
         self.source, self.programs = self.folder / "source", self.folder / "bin"
         write(self.source / "CMakeLists.txt",
-              "cmake_minimum_required(VERSION 3.25)\nproject(tiny CXX)\nadd_executable(sextant main.cc)\n")
+              "cmake_minimum_required(VERSION 4.4)\nproject(tiny CXX)\nadd_executable(sextant main.cc)\n")
         write(self.source / "main.cc", "int main() { return 7; }\n")
         for name in ("Makefile", "CMakePresets.json", "cmake", "deploy"):
             (self.source / name).symlink_to(ROOT / name)
@@ -168,10 +168,10 @@ class OtherSystemTest(FolderTest):
     def test_the_build_names_its_needs_and_takes_the_compiler_that_it_finds(self) -> None:
         self.assert_builds_with("c++")
 
-    def test_clang_19_is_preferred(self) -> None:
-        for name in ("clang-19", "clang++-19"):
+    def test_an_installed_clang_does_not_replace_that_compiler(self) -> None:
+        for name in ("clang-19", "clang++-19", "clang-22", "clang++-22"):
             self.provide(name, COMPILER)
-        self.assert_builds_with("clang++-19")
+        self.assert_builds_with("c++")
 
     def test_a_failure_of_apt_stops_the_build_only_on_debian(self) -> None:
         for name in ("dpkg-query", "apt-get", "sudo"):

@@ -30,8 +30,8 @@ install_libraries() {
 }
 
 configure() { # the sources, the build's folder; what follows goes to cmake
-  quietly cmake -G Ninja -S "$1" -B "$2" --toolchain "$checkout/cmake/SextantCompiler.cmake" \
-    -DCMAKE_PREFIX_PATH="$libraries" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG="-O0 -g0" "${@:3}"
+  quietly cmake -G Ninja -S "$1" -B "$2" -DCMAKE_PREFIX_PATH="$libraries" \
+    -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG="-O0 -g0" "${@:3}"
 }
 
 compile() { ninja -j "${JOBS:-$(nproc)}" -k 0 -C "$@"; }

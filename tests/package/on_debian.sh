@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What an operator does with the packages on a new host, and then a programmer. Runs as root in the container of
-# deploy/package-test.sh, with the checkout in /src.
+# deploy/package-test.sh, with the checkout in /src. Its argument is the folder of the programmer's GCC and CMake.
 set -euo pipefail
 
 say() { echo "--- $*"; }
@@ -46,7 +46,7 @@ sql "CREATE TABLE account (id INTEGER PRIMARY KEY, cents INTEGER); INSERT INTO a
 say "programs with the client library"
 mkdir /tmp/client
 cd /tmp/client
-/src/tests/package/use_client.sh /src /usr
+PATH="$1:$PATH" /src/tests/package/use_client.sh /src /usr
 for way in by-*; do expect "$way" OK "$("./$way" 127.0.0.1:7200)"; done
 expect "cents" 300 "$(sql 'SELECT cents FROM account' | tail -n 1 | tr -d '\r')"
 expect "the same, in sqlite3" 300 \

@@ -30,7 +30,7 @@ build_sqlite() {
   "${apt[@]}" source sqlite3
   sh sqlite3-*/configure --enable-update-limit --disable-tcl
   make sqlite3.c
-  clang-19 -O1 -g1 -fsanitize=address,undefined -fno-sanitize=function -fPIC -shared "${options[@]}" sqlite3.c -lm \
+  clang-22 -O1 -g1 -fsanitize=address,undefined -fno-sanitize=function -fPIC -shared "${options[@]}" sqlite3.c -lm \
     -Wl,-soname,libsqlite3.so.0 -o libsqlite3.so.0
 }
 
