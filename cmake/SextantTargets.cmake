@@ -62,6 +62,10 @@ if(SEXTANT_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   list(APPEND launcher CCACHE_SLOPPINESS=pch_defines,time_macros) # or nothing with precompiled headers is cached
   if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
     list(APPEND launcher CCACHE_PCH_EXTSUM=1) # SextantHeaders.cmake
+  elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    # ccache does not recognise GCC by the name c++, and would then precompile the headers again in each checkout.
+    # They differ each time, so no cached object would fit them.
+    list(APPEND launcher CCACHE_COMPILERTYPE=gcc)
   endif()
   if(PROJECT_IS_TOP_LEVEL) # objects serve every checkout; debuggers may name another one's folder
     list(APPEND launcher CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
