@@ -12,6 +12,8 @@ platform=linux-${machine/x86_64/64}
 create() { micromamba create --quiet --yes --prefix "$prefix/$1" --override-channels --channel conda-forge "$2"; }
 create gcc "gxx_impl_$platform=16"
 create cmake cmake=4.4
+# CMake also searches its own folder, where it would find the packages of the libraries that it runs with.
+rm -rf "${prefix:?}"/cmake/{include,lib/cmake,lib/pkgconfig}
 
 mkdir -p "$prefix/bin"
 ln -sf "$prefix"/cmake/bin/{cmake,cpack,ctest} "$prefix/bin"
