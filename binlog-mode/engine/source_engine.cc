@@ -250,8 +250,7 @@ void SourceEngine::Leave(const ReplicaCopy& replica) {
 
 TxnSeq SourceEngine::AwaitSynced(TxnSeq above, absl::Duration timeout) {
   std::unique_lock lock(mutex_);
-  synced_.wait_for(lock, absl::ToChronoMicroseconds(timeout),
-                   [&] { return is_stopping_ || machine_.synced() > above; });
+  synced_.wait_for(lock, timeout, [&] { return is_stopping_ || machine_.synced() > above; });
   return machine_.synced();
 }
 

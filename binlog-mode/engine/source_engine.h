@@ -9,7 +9,6 @@
 // Thread-safety: all methods from any thread, but Stop, once.
 #pragma once
 
-#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -20,6 +19,7 @@
 #include "binlog-mode/engine/local_file.h"
 #include "binlog-mode/replication/source_machine.h"
 #include "common/run/periodic_task.h"
+#include "common/run/thread.h"
 #include "compute-node/sql/engine.h"
 #include "compute-node/volume/write_lock.h"
 
@@ -111,7 +111,7 @@ class SourceEngine final : public sql::SqlEngine, private LocalHost {
   std::atomic<uint64_t> checkpointed_{0};  // the data file itself holds so much, synced
 
   mutable std::mutex mutex_;
-  std::condition_variable appended_, synced_;
+  run::Condition appended_, synced_;
   SourceMachine machine_;
   TxnSeq shown_;  // by the data; one behind the binlog while a commit is under way
   DurableWaits waits_;

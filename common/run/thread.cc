@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 
+#include <ctime>
 #include <string>
 #include <utility>
 
@@ -19,7 +20,12 @@ void Condition::wait_until(std::unique_lock<std::mutex>& lock, Instant deadline)
   } else {
     const absl::Duration left = deadline - Now();
     CheckMayWait(left);
-    real_.wait_for(lock, absl::ToChronoNanoseconds(left));
+    // Some builds of libstdc++, such as conda-forge's, time their own waits by the wall clock.
+    timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    const timespec end = absl::ToTimespec(absl::DurationFromTimespec(now) + left);
+    pthread_cond_clockwait(real_.native_handle(), lock.mutex()->native_handle(), CLOCK_MONOTONIC,
+                           &end);
   }
 }
 

@@ -282,7 +282,7 @@ void Node::RunChanges() {
   std::unique_lock lock(mutex_);
   for (;;) {
     const auto is_due = [this] { return is_stopping_ || change_.has_value(); };
-    while (!former_roles_.empty() && !changed_.wait_for(lock, std::chrono::seconds(1), is_due)) {
+    while (!former_roles_.empty() && !changed_.wait_for(lock, absl::Seconds(1), is_due)) {
       lock.unlock();
       DropFormerRoles();
       lock.lock();

@@ -5,7 +5,6 @@
 // is answered when it is under way. Thread-safety: all public methods from any thread.
 #pragma once
 
-#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -15,6 +14,7 @@
 #include "common/fleet/file_watch.h"
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
+#include "common/run/thread.h"
 #include "compute-node/changes/change_source.h"
 #include "compute-node/console/cluster_view.h"
 #include "compute-node/console/console_handler.h"
@@ -133,7 +133,7 @@ class Node final : public NodeControl, private RoleHost {
   std::vector<std::unique_ptr<Role>> former_roles_;  // They have work left; of the thread of roles.
 
   mutable std::mutex mutex_;  // of what follows
-  std::condition_variable changed_;
+  run::Condition changed_;
   RoleKind kind_;  // what the node is, or is about to be
   std::optional<Change> change_;
   RepairOrder repair_order_;    // given to this writer, or to the one that is due

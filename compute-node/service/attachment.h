@@ -7,13 +7,13 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
-#include <condition_variable>
 #include <mutex>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/run/thread.h"
 
 namespace sextant::server {
 
@@ -63,7 +63,7 @@ class Attachment {
     std::unique_lock lock(mutex_);
     const auto is_unused = [this] { return uses_ == 0; };
     if (timeout != absl::InfiniteDuration()) {
-      return unused_.wait_for(lock, absl::ToChronoMilliseconds(timeout), is_unused);
+      return unused_.wait_for(lock, timeout, is_unused);
     }
     unused_.wait(lock, is_unused);
     return true;
@@ -84,7 +84,7 @@ class Attachment {
   }
 
   std::mutex mutex_;
-  std::condition_variable unused_;
+  run::Condition unused_;
   T* target_ = nullptr;
   int uses_ = 0;
   absl::Status why_not_;

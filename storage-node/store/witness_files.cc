@@ -20,7 +20,7 @@ namespace {
 using Lock = std::lock_guard<std::mutex>;
 
 // The files take turns, so each of them alone has the marks within 100 ms.
-constexpr std::chrono::milliseconds kPause(50);
+constexpr absl::Duration kPause = absl::Milliseconds(50);
 // Smaller states are written every time, which repairs a damaged file soon.
 constexpr size_t kLargeStatesBytes = 16 << 10;
 

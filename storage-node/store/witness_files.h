@@ -12,7 +12,6 @@
 #pragma once
 
 #include <array>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -92,7 +91,7 @@ class WitnessFiles {
   std::string states_;                      // of contents_, encoded
   std::array<bool, kCopies> has_states_{};  // the file holds states_
   mutable std::mutex mutex_;
-  std::condition_variable changed_;
+  run::Condition changed_;
   Witness contents_;
   bool has_new_states_ = true;  // states_ is out of date
   Surroundings surroundings_;
