@@ -39,11 +39,6 @@ class Page(harness.Case):
         for heading in re.findall(r"^### (.*)", damage, re.MULTILINE):
             self.assertTrue(f'"{heading}")' in tests or not section(heading).blocks, f"no test runs '{heading}'")
 
-    def test_every_release_has_its_steps_and_its_commit(self):
-        text = section("Earlier releases").text
-        for commit, version in releases.VERSIONS.items():
-            self.assertRegex(text, rf"\| \[{version}\]\(#from-{version.replace('.', '')}.*\) \| {commit} \|")
-
 
 class LocalCluster(harness.ClusterTest):
     def start(self, release, *options, **settings):

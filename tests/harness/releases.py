@@ -34,10 +34,13 @@ def folder(commit: str) -> Path:
 
 
 def unpack(commit: str, into: Path, *programs: str) -> Path:
-    """Returns the new folder `into`/bin, which has the named programs or all of them."""
+    """Returns the new folder `into`/bin, which has the named programs or all. Their libraries go to `into`/lib."""
     archive = folder(commit) / "bin.tar.zst"
     into.mkdir(exist_ok=True)
-    run("tar", "-C", into, "-xf", archive, *(f"bin/{name}" for name in programs))
+    run("tar", "-C", into, "-xf", archive)
+    for program in list((into / "bin").iterdir()):
+        if programs and program.name not in programs:
+            program.unlink()
     return into / "bin"
 
 

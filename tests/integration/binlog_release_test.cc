@@ -45,7 +45,7 @@ class BinlogReleaseTest : public BinlogSqlTest, public ::testing::WithParamInter
   void SetUp() override {
     SKIP_WITHOUT_RELEASE(GetParam());
     std::filesystem::create_directory(release_);
-    Unpack("bin.tar.zst", "bin/sextant-compute-node");
+    Unpack("bin.tar.zst", "");
   }
   void Unpack(const char* archive, const char* members) const {
     const CommandResult unpacked = RunCommand(

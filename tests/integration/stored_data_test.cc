@@ -53,6 +53,10 @@ std::vector<StoredData> AllStoredData() {
                   folder + "/branch-data.tar.zst",
                   commit,
                   {"branched", "cluster-archive"}});
+    add_if_there({name + "_settings",
+                  folder + "/settings-data.tar.zst",
+                  commit,
+                  {"erased", "erased-archive", "unset"}});
   }
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return all;
@@ -380,6 +384,54 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     EXPECT_EQ(AskMysql("required", " -e 'INSERT INTO item VALUES (4, 1)'"), "");
     Must("required", "cluster kill all");
   }
+  // The statistics and their setting are there, and the erased pages can be used again.
+  void ExpectErased(const std::string& dir) const {
+    EXPECT_EQ(Ask(dir, queries_[0]), Contents("erased.expected"));
+    EXPECT_EQ(Ask(dir, "SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'big'"), "1\n");
+    EXPECT_THAT(Sextant(dir, "database show").output,
+                ::testing::ContainsRegex("auto_statistics +on"));
+    EXPECT_EQ(Ask(dir, "PRAGMA integrity_check"), "ok\n");
+    EXPECT_EQ(Ask(dir,
+                  "CREATE TABLE later AS SELECT printf('%.*c', 5000000, 'l') AS v;"
+                  " SELECT length(v), length(trim(v, 'l')) FROM later; PRAGMA freelist_count;"
+                  " PRAGMA integrity_check"),
+              "5000000|0\n0\nok\n");
+    Must(dir, "cluster kill all");
+  }
+  void CheckErased() const {
+    Must("erased", "cluster up");
+    ExpectErased("erased");
+  }
+  void CheckErasedRestore() const {
+    Must("erased-restored", "backup restore --from " + Path("erased-archive"));
+    ExpectErased("erased-restored");
+  }
+  // The database still has no setting, so it keeps and takes rows that the preset refuses.
+  void CheckUnset() const {
+    Must("unset", "cluster up");
+    EXPECT_EQ(AskMysql("unset", " <" + Path("unset.sql")), Contents("unset.expected"));
+    EXPECT_EQ(Ask("unset", "SELECT * FROM owner ORDER BY id; SELECT * FROM pet ORDER BY id",
+                  "--mode csv"),
+              Contents("unset.stored"));
+    EXPECT_EQ(
+        AskMysql("unset",
+                 " -e 'INSERT INTO pet VALUES (7, 8, 400); SELECT age FROM pet WHERE id = 7'"),
+        "400\n");
+    Must("unset", "cluster kill all");
+  }
+  // The stored definitions keep their meaning, and follow a change of their tables.
+  void CheckConversions() const {
+    Must("conversions", "cluster up");
+    EXPECT_EQ(AskMysql("conversions", " <" + Path("conversions.sql")),
+              Contents("conversions.expected"));
+    EXPECT_EQ(Ask("conversions", "PRAGMA integrity_check"), "ok\n");
+    EXPECT_EQ(AskMysql("conversions",
+                       " -e 'ALTER TABLE t MODIFY n DECIMAL(6, 3);"
+                       " UPDATE t SET n = 1.125 WHERE id = 1; SELECT v FROM log;"
+                       " SELECT h, shown FROM half WHERE id = 1'"),
+              "1.126\n0.5625000\t1.125\n");
+    Must("conversions", "cluster kill all");
+  }
 
   TemporaryFolder folder_;
   std::vector<std::string> queries_;
@@ -432,6 +484,14 @@ TEST_P(StoredDataTest, OpensWhole) {
       CheckIncomplete();
     } else if (name == "required") {
       CheckRequired();
+    } else if (name == "erased") {
+      CheckErased();
+    } else if (name == "erased-archive") {
+      CheckErasedRestore();
+    } else if (name == "unset") {
+      CheckUnset();
+    } else if (name == "conversions") {
+      CheckConversions();
     } else {
       ADD_FAILURE() << "this test has no check for the stored data " << name;
     }

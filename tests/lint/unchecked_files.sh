@@ -6,7 +6,7 @@
 #
 # It lists all files if the linter's file SETTINGS differs, if the history lacks the release, or with LINT_ALL=1.
 set -euo pipefail
-checked=${LINT_CHECKED:-4d73892}
+checked=${LINT_CHECKED:-ef24040}
 
 git ls-files --others --exclude-standard
 if [[ -z "${LINT_ALL:-}" ]] && git diff --quiet "$checked" -- "$1" 2>/dev/null; then
