@@ -1,7 +1,7 @@
 # The everyday commands. Each is a line or two around CMake, CTest and the scripts in deploy/.
 # JOBS=4 and PRESET=asan|tsan|release change how, e.g. `make test PRESET=asan`.
 PRESET ?= dev
-JOBS ?= $(shell nproc)
+JOBS ?= $(shell deploy/build-jobs.sh)
 SHIPPED := sextant sextant-storage-node sextant-compute-node sextant-edge-node
 LIBRARIES := sextant_public_client sextant_sqlite
 TARGETS ?= $(SHIPPED)

@@ -34,7 +34,7 @@ configure() { # the sources, the build's folder; what follows goes to cmake
     -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG="-O0 -g0" "${@:3}"
 }
 
-compile() { ninja -j "${JOBS:-$(nproc)}" -k 0 -C "$@"; }
+compile() { ninja -j "$("$checkout/deploy/build-jobs.sh")" -k 0 -C "$@"; }
 
 # CMake takes a library of the system without a word if it cannot use the one in the prefix.
 must_load() { # the program, the libraries

@@ -45,7 +45,7 @@ if [[ -n "$url" ]]; then
   project fetch "include(FetchContent)
 FetchContent_Declare(sextant GIT_REPOSITORY $url GIT_TAG HEAD)
 FetchContent_MakeAvailable(sextant)"
-  cmake --build fetch/build --parallel "$(nproc)" >/dev/null
+  cmake --build fetch/build --parallel "$("$checkout/deploy/build-jobs.sh")" >/dev/null
   mv fetch/build/app by-fetch
 fi
 echo "use_client: built" by-*

@@ -10,7 +10,7 @@ case ${1:-} in
   unstable) suite=sid ;;
   *) echo "usage: sanitized.sh stable|unstable [STATEMENTS]" >&2 && exit 2 ;;
 esac
-jobs=${JOBS:-$(nproc)}
+jobs=$(deploy/build-jobs.sh)
 statements_per_seed=250
 seeds_per_job=$(((${2:-50000} - 1) / (statements_per_seed * jobs) + 1))
 first=${SCOUT_FIRST_SEED:-$((RANDOM * 1000))}
