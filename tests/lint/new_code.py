@@ -5,6 +5,9 @@ Run by `make lint-new` after a build, whose compile commands it takes. New C++ s
 file, for headers take most of the time. `new_code.py BUILD` takes another build folder, and `new_code.py BUILD FILE...`
 only these files and those that are compiled with them. clang-tidy reads a source only if it reaches a file that
 unchecked_files.sh lists.
+
+Abseil checks the formats of StrFormat only with Clang. So Clang also compiles the older sources that have such formats,
+without any check of clang-tidy.
 """
 
 import functools
@@ -28,6 +31,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), 
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sextant-lint")
 # Precompiled headers (cmake/SextantHeaders.cmake): without them a source has only what it includes.
 COMPILER_ONLY = re.compile(r" (-Winvalid-pch|-include \S*cmake_pch\.hxx|--param=\S+|-Xclang \S+|-fclang-abi-\S+)")
+FORMATS = r"absl::(Str(Append)?Format|StreamFormat|(F|SN)?PrintF)\b"
 
 
 def run(command: list[str]) -> subprocess.CompletedProcess[str]:
@@ -49,6 +53,14 @@ def new_files() -> list[str]:
     earlier = {path for path, origin in origins(RELEASE, BEFORE_MOVES).items() if origin is None}
     later = {path for path, origin in origins(BEFORE_MOVES).items() if origin is None or origin in earlier}
     return sorted(path for path in earlier | later if os.path.isfile(os.path.join(ROOT, path)))
+
+
+def sources_with_formats() -> set[str]:
+    """They have a format themselves, or include a header that has one."""
+    def having(pattern: str, files: str) -> list[str]:
+        return run(["git", "grep", "--untracked", "-lE", pattern, "--", files]).stdout.split()
+
+    return set(having("|".join([FORMATS, *(f'#include "{header}"' for header in having(FORMATS, "*.h"))]), "*.cc"))
 
 
 def members(source: str) -> list[str]:
@@ -87,15 +99,16 @@ def tidy_command() -> list[str]:
     return ["clang-tidy-22", gcc, "--checks=" + ",".join(["-*", *checks])]
 
 
-def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str], folder: str) -> str:
-    """What clang-tidy finds in `sources`, and in nothing that they include."""
+def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str], new: set[str], folder: str) -> str:
+    """The errors of Clang in `sources`, and what clang-tidy finds in the new ones, but in nothing that they include."""
     fingerprint = clean.fingerprint(sources, flags)
     if clean.are_clean(fingerprint):
         return ""
     whole = os.path.join(folder, target + ".cc")
     with open(whole, "w", encoding="utf-8") as file:
         file.write("".join(f'#include "{source}"\n' for source in sources))
-    lines = json.dumps([{"name": source} for source in sources])
+    # The filter passes every error. An empty one would pass all findings too.
+    lines = json.dumps([{"name": source} for source in [whole, *sources] if source in new or source == whole])
     found = run([*tidy_command(), "--quiet", "--warnings-as-errors=*", "--header-filter=.*", f"--line-filter={lines}",
                  f"--config-file={ROOT}/.clang-tidy", whole, "--", *flags])
     if found.returncode != 0:
@@ -107,7 +120,8 @@ def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str],
 def check_cpp(build: str, new: list[str], wanted: list[str]) -> list[str]:
     folder = os.path.join(build, "lint")
     os.makedirs(folder, exist_ok=True)
-    targets = sources_by_target(build, {path for path in new if path.endswith(".cc")})
+    linted = {path for path in new if path.endswith(".cc")}
+    targets = sources_by_target(build, linted | sources_with_formats())
     clean = CleanSources(ROOT, CACHE)
     unchecked = set(subprocess.check_output(["tests/lint/unchecked_files.sh", ".clang-tidy"], cwd=ROOT,
                                             text=True).splitlines())
@@ -116,7 +130,7 @@ def check_cpp(build: str, new: list[str], wanted: list[str]) -> list[str]:
     chosen = [item for item in affected.items() if item[1]]
     print(f"new code: clang-tidy checks {len(chosen)} of {len(targets)} targets", flush=True)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = pool.map(lambda item: tidy(clean, item[0][0], shlex.split(item[0][1]), item[1], folder), chosen)
+        found = pool.map(lambda item: tidy(clean, item[0][0], shlex.split(item[0][1]), item[1], linted, folder), chosen)
         return [text for text in found if text]
 
 
