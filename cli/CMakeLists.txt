@@ -10,8 +10,8 @@ sextant_library(sextant_cli RPC
           sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc sql/wait_line.cc
-  DEPS sextant_client sextant_cluster_client sextant_proto sextant_json absl::str_format sextant_backup sextant_process
-       sextant_schema sextant_sqlite_query sextant_status SQLite3::SQLite3 ${EDIT_LIBRARY})
+  DEPS sextant_backup sextant_changes sextant_client sextant_cluster_client sextant_program sextant_proto sextant_schema
+       sextant_status absl::str_format SQLite3::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
@@ -38,14 +38,14 @@ sextant_binary(sextant RPC
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/cluster.cc command/set_up_command.cc
           command/log_command.cc command/node_roles.cc
           log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
-  DEPS sextant_archives sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_local_machines sextant_postgres sextant_quorum_bench sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
-
+  DEPS sextant_agent sextant_archives sextant_backup sextant_binlog sextant_cli sextant_cluster sextant_cluster_client
+       sextant_edge_routes sextant_fault_operations sextant_fleet_client sextant_generators sextant_postgres
+       sextant_recovery sextant_rpc sextant_sessions sextant_shard_split absl::cleanup CURL::libcurl)
 
 sextant_test(cli_test RPC WHOLE
              SOURCES sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc
-             DEPS sextant_cli sextant_sql_service sextant_sql_testing)
+             DEPS sextant_cli sextant_services sextant_sql_testing)
 sextant_command_test(log_command_test USES cluster LABELS integration
                      COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3
                              ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)

@@ -51,9 +51,6 @@ install(FILES deploy/package/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR
         RENAME sextant COMPONENT command)
 install(TARGETS sextant_sqlite sextant_sqlite_client LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT sqlite)
 install(TARGETS sextant-storage-node sextant-compute-node sextant-edge-node RUNTIME COMPONENT server)
-# The extension has its own copy, because its package depends on no other of ours (SextantRuntime.cmake).
-install(FILES ${SEXTANT_RUNTIME} DESTINATION lib/sextant COMPONENT command)
-install(FILES ${SEXTANT_RUNTIME} DESTINATION ${CMAKE_INSTALL_LIBDIR}/sextant-sqlite COMPONENT sqlite)
 if(PROJECT_IS_TOP_LEVEL)
   include(SextantPackages)
 endif()

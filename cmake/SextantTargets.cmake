@@ -18,13 +18,19 @@ include(SextantUnits)
 
 add_library(sextant_options INTERFACE)
 target_include_directories(sextant_options INTERFACE ${PROJECT_SOURCE_DIR})
-target_compile_options(sextant_options INTERFACE -Wall -Wextra -Wno-unused-parameter -Werror=return-type
-                                                 -Werror=switch -Wno-missing-field-initializers)
+target_compile_options(sextant_options INTERFACE -Wall -Wextra -Wno-unused-parameter -Wno-missing-field-initializers)
+# Only these stop a user's build, because a newer compiler may warn of more. CI fails for any warning (.ci/run).
+target_compile_options(sextant_options INTERFACE -Werror=return-type -Werror=switch -Werror=unused-result)
+# GCC takes the sources in a unit for headers, in which a type of an anonymous namespace would be suspect.
+target_compile_options(sextant_options INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
 target_compile_options(sextant_options INTERFACE -Wno-cpp) # Debian's Abseil includes the withdrawn <ciso646>.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
   # Debian's libraries have the names of templates that GCC 12 makes.
   target_compile_options(sextant_options INTERFACE -fclang-abi-compat=17)
 endif()
+# The same objects serve the programs and the SQLite extension. Each keeps only the functions of a unit that it calls.
+target_compile_options(sextant_options INTERFACE -fPIC -fno-semantic-interposition -ffunction-sections)
+target_link_options(sextant_options INTERFACE LINKER:--gc-sections)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_compile_options(sextant_options INTERFACE -msse4.2)
 elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")

@@ -77,8 +77,8 @@ function(sextant_test name)
   if(NOT SEXTANT_BUILD_TESTS)
     return()
   endif()
-  if(SEXTANT_FILES_A_UNIT GREATER 6) # a test is changed often, and waited for
-    set(SEXTANT_FILES_A_UNIT 6)
+  if(SEXTANT_FILES_A_UNIT GREATER 15) # A test is changed often, and waited for.
+    set(SEXTANT_FILES_A_UNIT 15)
   endif()
   sextant_units(units ${name} ${ARG_SOURCES})
   add_executable(${name} ${units})

@@ -13,7 +13,7 @@ sextant_core_library(sextant_fault_core
 # sextant_fault_tools: for tests, too: small disks and damage to files.
 sextant_library(sextant_fault_tools
                 SOURCES cluster/cached_images.cc cluster/disks.cc cluster/file_damage.cc cluster/write_cache.cc
-                DEPS sextant_relay sextant_base sextant_file absl::status absl::statusor absl::strings absl::time)
+                DEPS sextant_cluster sextant_base sextant_io absl::status absl::statusor absl::strings absl::time)
 
 # sextant_fault_preload: makes a server fail halfway. It is loaded into servers of any build, so it has no sanitizer.
 add_library(sextant_fault_preload MODULE cluster/preload.cc)
@@ -27,7 +27,12 @@ add_custom_command(
           -P ${CMAKE_CURRENT_SOURCE_DIR}/cluster/embed_preload.cmake
   DEPENDS sextant_fault_preload cluster/embed_preload.cmake VERBATIM)
 
-add_subdirectory(load)
+# sextant_fault_load: the clients of a fault run, in every protocol.
+sextant_library(sextant_fault_load RPC
+                SOURCES load/engine.cc load/http_stream.cc load/library_stream.cc load/load.cc load/load_client.cc
+                        load/mysql_stream.cc load/record.cc load/sql_caller.cc load/statements.cc load/store_client.cc
+                DEPS sextant_base sextant_client sextant_cluster_client sextant_example_store sextant_fault_core
+                     sextant_http_client sextant_io sextant_mariadb sextant_program sextant_protocols absl::time)
 
 # sextant_fault_run: scenarios, played and reported.
 sextant_library(sextant_fault_run RPC
@@ -37,9 +42,9 @@ sextant_library(sextant_fault_run RPC
                         report/files.cc report/live_line.cc report/observed_outages.cc report/round.cc report/rules.cc report/verdict.cc
                         run/liveness_watch.cc run/load_run.cc run/own_tables.cc run/round_player.cc run/run.cc run/steady_clients.cc
                 ALONE ${SEXTANT_PRELOAD_BYTES}
-                DEPS sextant_status sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
-                     sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
-                     sextant_region_links sextant_report sextant_json absl::str_format)
+                DEPS sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
+                     sextant_fault_load sextant_fault_tools sextant_http_client sextant_program sextant_status
+                     absl::str_format)
 
 # sextant_fault_operations: the scenarios `everything`, `shards`, `machines` and `records`, played through the `sextant` command.
 sextant_library(sextant_fault_operations RPC
@@ -48,11 +53,11 @@ sextant_library(sextant_fault_operations RPC
                         operations/status_checks.cc operations/change_consumer.cc operations/agent_deployment.cc
                         operations/branch_trial.cc operations/machine_operations.cc operations/static_deployment.cc operations/staging_trial.cc
                         load/producer_load.cc load/record_load.cc operations/partial_failures.cc operations/record_operations.cc
-                DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite3::SQLite3)
+                DEPS sextant_change_stream sextant_fault_run sextant_fleet_client SQLite3::SQLite3)
 
 sextant_test(fault_test RPC WHOLE
              SOURCES cluster/write_cache_test.cc history/copies_test.cc history/history_test.cc history/liveness_test.cc
-                     history/record_history_test.cc
-                     load/record_test.cc load/store_client_test.cc
+                     history/record_history_test.cc load/protocols_test.cc load/record_test.cc load/store_client_test.cc
                      report/round_test.cc report/verdict_test.cc scenario/operations_test.cc scenario/scenario_test.cc
-             DEPS sextant_fault_run sextant_testing yaml-cpp)
+             DEPS sextant_fault_load sextant_fault_run sextant_frontend sextant_services sextant_sql_testing
+                  sextant_testing yaml-cpp)

@@ -13,10 +13,11 @@ sextant_library(sextant_dialect
                         dialect/grouping.cc dialect/lock_calls.cc dialect/print_stored.cc dialect/show.cc dialect/sql_mode.cc
                         dialect/coercion.cc dialect/literal_rows.cc dialect/names.cc dialect/parameters.cc dialect/safe_updates.cc dialect/stars.cc dialect/trigger_clauses.cc
                 ALONE dialect/parse_write.cc # so that a test can count its calls
-                DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite3::SQLite3 absl::hash absl::strings absl::statusor)
+                DEPS sextant_schema sextant_sessions sextant_sql_text SQLite3::SQLite3 absl::hash absl::strings
+                     absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
                                         dialect/index_use_test.cc dialect/literals_test.cc
-             DEPS sextant_dialect sextant_newer_functions)
+             DEPS sextant_dialect sextant_sqlite_additions)
 
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.
 sextant_library(sextant_protocols
@@ -27,13 +28,13 @@ sextant_library(sextant_protocols
                         mysql/statements_transactions.cc mysql/statements_upkeep.cc mysql/time_value.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/statements_locks.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc json_document.cc
-                DEPS sextant_access sextant_dialect sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
-                     SQLite3::SQLite3 absl::strings absl::statusor)
+                DEPS sextant_dialect sextant_io sextant_program sextant_sessions sextant_sql_text SQLite3::SQLite3
+                     absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
-             SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc
-                     mysql/field_test.cc mysql/statements_test.cc json_document_test.cc planetscale/message_test.cc
-                     planetscale/result_test.cc
-             DEPS sextant_protocols sextant_sql_testing)
+             SOURCES json_document_test.cc hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc
+                     mysql/field_test.cc mysql/statements_test.cc planetscale/message_test.cc planetscale/result_test.cc
+                     replication/events_test.cc
+             DEPS sextant_protocols sextant_sql_testing sextant_replication)
 
 # sextant_replication: MySQL's replication protocol, and the first copy for a replica.
 find_package(ZLIB REQUIRED)
@@ -42,7 +43,6 @@ sextant_library(sextant_replication
                         replication/first_copy.cc replication/replica_table.cc replication/replica_value.cc
                         replication/consumer_catalog.cc replication/replica_change.cc replication/replica_key.cc
                 DEPS sextant_changes sextant_protocols ZLIB::ZLIB)
-sextant_test(replication_test WHOLE SOURCES replication/events_test.cc DEPS sextant_replication)
 
 # sextant_frontend: the servers that speak them.
 sextant_library(sextant_frontend
@@ -52,11 +52,10 @@ sextant_library(sextant_frontend
                         http/database_handler.cc http/health_handler.cc
                         planetscale/dialogue.cc planetscale/planetscale_handler.cc
                 ALONE http/http_flags.cc listeners_tls.cc
-                DEPS sextant_args sextant_protocols sextant_replication sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
-                     Threads::Threads)
+                DEPS sextant_connect sextant_io sextant_program sextant_protocols sextant_replication Boost::headers
+                     OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 sextant_test(frontend_test RPC WHOLE
              SOURCES http/http_server_test.cc large_requests_test.cc mysql/mysql_server_test.cc
                      mysql/mysql_login_test.cc mysql/mysql_session_test.cc
                      mysql/process_list_test.cc planetscale/planetscale_handler_test.cc
-             DEPS sextant_frontend sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
-                  sextant_testing)
+             DEPS sextant_frontend sextant_http_client sextant_services sextant_sql_testing sextant_testing)

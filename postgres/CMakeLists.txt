@@ -13,4 +13,4 @@ find_library(ZSTD_LIBRARY zstd REQUIRED)  # libzstd-dev
 sextant_library(sextant_postgres
                 SOURCES attach.cc base_backup.cc configuration.cc connection.cc continuity.cc data_folder.cc fetch.cc
                         keeper.cc periods.cc promote.cc recovery_wal.cc restore.cc store.cc stored_wal.cc wal_stream.cc
-                DEPS sextant_client sextant_file sextant_postgres_core sextant_run PkgConfig::SEXTANT_LIBPQ ${ZSTD_LIBRARY})
+                DEPS sextant_client sextant_io sextant_postgres_core PkgConfig::SEXTANT_LIBPQ ${ZSTD_LIBRARY})

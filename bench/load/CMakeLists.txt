@@ -22,4 +22,5 @@ target_link_libraries(sextant_bench_etcd PUBLIC gRPC::grpc++ protobuf::libprotob
 sextant_binary(sextant-bench-load
   SOURCES main.cc closed_loop.cc etcd_target.cc mariadb_target.cc postgres_target.cc
           sextant_target.cc
-  DEPS absl::strings sextant_base sextant_client sextant_bench_etcd PkgConfig::SEXTANT_PEERS nlohmann_json::nlohmann_json)
+  DEPS sextant_base sextant_bench_etcd sextant_client absl::strings PkgConfig::SEXTANT_PEERS
+       nlohmann_json::nlohmann_json)

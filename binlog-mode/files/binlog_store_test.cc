@@ -15,13 +15,13 @@ namespace {
 
 using ::sextant::testing::StatusIs;
 
-constexpr SourceId kSource{0xa};
+constexpr SourceId kStoredSource{0xa};
 
 std::string Transaction(uint64_t seq, size_t bytes = 10) {
   TransactionBuilder builder;
   const std::string text(bytes, static_cast<char>('a' + seq % 26));
   builder.AddRow({.table = builder.TableIndex("t", true, 1), .after = {TextValue{text}}});
-  return builder.Seal({kSource, TxnSeq(seq)}, seq);
+  return builder.Seal({kStoredSource, TxnSeq(seq)}, seq);
 }
 
 class BinlogStoreTest : public ::testing::Test {
@@ -35,7 +35,7 @@ class BinlogStoreTest : public ::testing::Test {
   }
   void Append(uint64_t first, uint64_t last) {
     for (uint64_t seq = first; seq <= last; ++seq) {
-      ASSERT_OK(store_->Append({kSource, TxnSeq(seq)}, Transaction(seq)));
+      ASSERT_OK(store_->Append({kStoredSource, TxnSeq(seq)}, Transaction(seq)));
     }
   }
   // The transactions from..through as one text.
@@ -171,7 +171,7 @@ TEST_F(BinlogStoreTest, RewoundToAnyTransaction) {
 
 TEST_F(BinlogStoreTest, ASeededCopyBeginsInTheMiddle) {
   GtidSet before;
-  before.Add(kSource, {TxnSeq(1), TxnSeq(99)});
+  before.Add(kStoredSource, {TxnSeq(1), TxnSeq(99)});
   Open(1 << 20, before);
   Append(100, 101);
   Open();

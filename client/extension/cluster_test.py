@@ -85,6 +85,20 @@ class ShellTest(unittest.TestCase):
                          ["AbslInternalPerThreadSemPost", "AbslInternalPerThreadSemWait", "sextant_client_init"])
 
 
+class NodeTest(unittest.TestCase):
+    def test_reads_with_the_libstdcxx_that_node_has_loaded(self) -> None:
+        program = """
+const {DatabaseSync} = require('node:sqlite');
+const loader = new DatabaseSync(':memory:', {allowExtension: true});
+loader.loadExtension(process.argv[1]);
+console.log(new DatabaseSync(process.argv[2]).prepare('SELECT count(*) AS n FROM big').get().n);
+console.log(require('fs').readFileSync('/proc/self/maps', 'utf8').match(/\\S*libstdc\\+\\+/)[0]);
+"""
+        done = subprocess.run(["node", "-e", program, EXTENSION, writer_uri()], capture_output=True, text=True,
+                              check=False)
+        self.assertRegex(done.stdout, rf"^{ROWS}\n/usr/lib/", done.stderr)
+
+
 class PythonTest(unittest.TestCase):
     def test_writes_beside_reads(self) -> None:
         is_over = threading.Event()

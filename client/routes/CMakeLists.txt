@@ -15,5 +15,4 @@ sextant_reads_headers(sextant_etcd_proto rpc)
 
 # sextant_edge_routes: routes in an etcd, as the command writes them.
 sextant_library(sextant_edge_routes RPC SOURCES etcd_client.cc etcd_options.cc route_record.cc
-                DEPS sextant_etcd_proto sextant_rpc sextant_json)
-sextant_test(etcd_client_test RPC WHOLE SOURCES etcd_client_test.cc DEPS sextant_edge_routes sextant_cluster sextant_testing)
+                DEPS sextant_etcd_proto sextant_rpc sextant_program)

@@ -18,7 +18,7 @@
 namespace sextant::server {
 namespace {
 
-absl::Status NoCopy(const RegionMirror::View& view) {
+absl::Status NotOpened(const RegionMirror::View& view) {
   return absl::UnavailableError(Text("the mirror has not opened its volume yet: ask again",
                                      view.trouble.empty() ? "" : Text(" (", view.trouble, ")")));
 }
@@ -85,7 +85,7 @@ bool MirrorRole::StepDown(const absl::Status& why) {
 void MirrorRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
                                 std::function<void(absl::Status)> done) {
   const RegionMirror::View view = mirror_.view();
-  if (view.copy == nullptr) return done(NoCopy(view));
+  if (view.copy == nullptr) return done(NotOpened(view));
   // The callback runs before the volume's shutdown returns, so the copy outlives it.
   view.copy->volume().members().ReplaceSegment(
       PgId(request.pg()), request.from(), request.to(), request.hold(),
@@ -97,7 +97,7 @@ void MirrorRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
 
 absl::Status MirrorRole::UndoReplace(const v1::UndoReplaceRequest& request) {
   const RegionMirror::View view = mirror_.view();
-  if (view.copy == nullptr) return NoCopy(view);
+  if (view.copy == nullptr) return NotOpened(view);
   return AskAgainUnlessOpen(
       *view.copy, view.copy->volume().members().UndoReplacement(PgId(request.pg()), request.from(),
                                                                 ExpectedMembership(request)));

@@ -11,11 +11,11 @@
 namespace sextant::compute {
 namespace {
 
-constexpr auto kLong = absl::Minutes(10);
+constexpr auto kLongWait = absl::Minutes(10);
 
 TEST(WriteLock, GivesAFreeLockAtOnce) {
   WriteLock lock;
-  auto guard = lock.AcquireBlocking(kLong);
+  auto guard = lock.AcquireBlocking(kLongWait);
   ASSERT_TRUE(guard.ok());
   EXPECT_TRUE(guard->is_held());
   EXPECT_EQ(lock.waiting(), 0u);
@@ -23,11 +23,11 @@ TEST(WriteLock, GivesAFreeLockAtOnce) {
 
 TEST(WriteLock, ServesWaitersInOrder) {
   WriteLock lock;
-  auto first = lock.AcquireBlocking(kLong);
+  auto first = lock.AcquireBlocking(kLongWait);
   std::vector<int> order;
   std::vector<WriteLock::Guard> held(3);
   for (int i = 0; i < 3; ++i) {
-    lock.Acquire(kLong, [&, i](absl::StatusOr<WriteLock::Guard> guard) {
+    lock.Acquire(kLongWait, [&, i](absl::StatusOr<WriteLock::Guard> guard) {
       order.push_back(i);
       held[i] = *std::move(guard);
     });
@@ -43,12 +43,12 @@ TEST(WriteLock, ServesWaitersInOrder) {
 
 TEST(WriteLock, TimesOutAWaiterAndServesTheNext) {
   WriteLock lock;
-  auto first = lock.AcquireBlocking(kLong);
+  auto first = lock.AcquireBlocking(kLongWait);
   std::promise<WriteLock::Guard> next;
   auto late =
       std::async(std::launch::async, [&] { return lock.AcquireBlocking(absl::Milliseconds(1)); });
   EXPECT_EQ(late.get().status().code(), absl::StatusCode::kDeadlineExceeded);
-  lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard> t) { next.set_value(*std::move(t)); });
+  lock.Acquire(kLongWait, [&](absl::StatusOr<WriteLock::Guard> t) { next.set_value(*std::move(t)); });
   first->Release();
   EXPECT_TRUE(next.get_future().get().is_held());
 }
@@ -61,7 +61,7 @@ TEST(WriteLock, TimesOutWhoCameBehindOneThatWasNotServedYet) {
     ASSERT_LT(attempt, 100) << "the first waiter is never served: " << served.status();
     WriteLock lock;
     std::promise<absl::StatusCode> late;
-    lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard> guard) {
+    lock.Acquire(kLongWait, [&](absl::StatusOr<WriteLock::Guard> guard) {
       guard->Release();  // free, but nobody is served before this callback returns
       lock.Acquire(absl::Milliseconds(1),
                    [&](absl::StatusOr<WriteLock::Guard> t) { served = std::move(t); });
@@ -76,10 +76,10 @@ TEST(WriteLock, TimesOutWhoCameBehindOneThatWasNotServedYet) {
 
 TEST(WriteLock, ManyWhoDropItInTheirCallbackDoNotNest) {
   WriteLock lock(200'000);
-  auto first = lock.AcquireBlocking(kLong);
+  auto first = lock.AcquireBlocking(kLongWait);
   int served = 0;
   for (int i = 0; i < 100'000; ++i) {
-    lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard>) { ++served; });
+    lock.Acquire(kLongWait, [&](absl::StatusOr<WriteLock::Guard>) { ++served; });
   }
   first->Release();
   EXPECT_EQ(served, 100'000);
@@ -90,8 +90,8 @@ TEST(WriteLock, ShutdownRefusesWaitersAndGuardsOutliveIt) {
   absl::StatusOr<WriteLock::Guard> held;
   {
     WriteLock lock;
-    held = lock.AcquireBlocking(kLong);
-    lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard> t) { refused = t.status().code(); });
+    held = lock.AcquireBlocking(kLongWait);
+    lock.Acquire(kLongWait, [&](absl::StatusOr<WriteLock::Guard> t) { refused = t.status().code(); });
   }
   EXPECT_EQ(refused, absl::StatusCode::kUnavailable);
   held->Release();
@@ -99,20 +99,20 @@ TEST(WriteLock, ShutdownRefusesWaitersAndGuardsOutliveIt) {
 
 TEST(WriteLock, ItsLastHolderIsWaitedFor) {
   WriteLock lock;
-  auto held = lock.AcquireBlocking(kLong);
+  auto held = lock.AcquireBlocking(kLongWait);
   lock.Shutdown();
   EXPECT_FALSE(lock.AwaitFree(absl::Milliseconds(1)));
   std::thread holder([&] { held->Release(); });
-  EXPECT_TRUE(lock.AwaitFree(kLong));
+  EXPECT_TRUE(lock.AwaitFree(kLongWait));
   holder.join();
   EXPECT_TRUE(lock.AwaitFree(absl::ZeroDuration()));
 }
 
 TEST(WriteLock, RefusesMoreThanItsBound) {
   WriteLock lock(1);
-  auto first = lock.AcquireBlocking(kLong);
-  lock.Acquire(kLong, [](absl::StatusOr<WriteLock::Guard>) {});
-  EXPECT_EQ(lock.AcquireBlocking(kLong).status().code(), absl::StatusCode::kResourceExhausted);
+  auto first = lock.AcquireBlocking(kLongWait);
+  lock.Acquire(kLongWait, [](absl::StatusOr<WriteLock::Guard>) {});
+  EXPECT_EQ(lock.AcquireBlocking(kLongWait).status().code(), absl::StatusCode::kResourceExhausted);
 }
 
 TEST(WriteLock, ExcludesThreads) {
@@ -122,7 +122,7 @@ TEST(WriteLock, ExcludesThreads) {
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&] {
       for (int i = 0; i < 500; ++i) {
-        auto guard = lock.AcquireBlocking(kLong);
+        auto guard = lock.AcquireBlocking(kLongWait);
         ASSERT_TRUE(guard.ok());
         ++counter;
       }

@@ -24,15 +24,14 @@ CMD ["sextant", "--help"]
 FROM debian:${DEBIAN}-slim AS compiled
 COPY deploy/install-deps.sh /src/deploy/install-deps.sh
 RUN /src/deploy/install-deps.sh --build
-COPY --from=mambaorg/micromamba:latest /bin/micromamba /usr/local/bin/
+COPY --from=mambaorg/micromamba:2.9.0 /bin/micromamba /usr/local/bin/
 COPY deploy/docker/install-toolchain.sh /src/deploy/docker/
 RUN /src/deploy/docker/install-toolchain.sh /opt/toolchain
 ENV PATH=/opt/toolchain/bin:$PATH
 COPY . /src
 WORKDIR /src
 # The same command as in CI, and therefore the compiler and the flags that are tested.
-RUN CCACHE_DISABLE=1 make build && strip build/bin/* build/lib/sextant/*
+RUN CCACHE_DISABLE=1 make build && strip build/bin/*
 
 FROM runtime
 COPY --from=compiled /src/build/bin/ /usr/local/bin/
-COPY --from=compiled /src/build/lib/sextant/ /usr/local/lib/sextant/

@@ -11,10 +11,9 @@ trap 'rm -rf "$context"' EXIT
 for binary in sextant sextant-storage-node sextant-compute-node sextant-edge-node; do
   strip -o "$context/$binary" "build/bin/$binary"
 done
-strip -o "$context/libstdc++.so.6" build/lib/sextant/libstdc++.so.6
 # Old engines print advice about their builder on every build; shown only if the build fails.
 quietly() { "$@" >"$context/.log" 2>&1 || { cat "$context/.log" >&2; exit 1; }; }
 quietly docker build -q --network host --build-arg DEBIAN="$release" --target runtime -t "$tag-runtime" -f deploy/docker/Dockerfile .
-printf 'FROM %s-runtime\nCOPY sextant* /usr/local/bin/\nCOPY libstdc++.so.6 /usr/local/lib/sextant/\n' "$tag" >"$context/Dockerfile"
+printf 'FROM %s-runtime\nCOPY sextant* /usr/local/bin/\n' "$tag" >"$context/Dockerfile"
 quietly docker build -q -t "$tag" "$context"
 echo "image: $tag, $(docker image inspect -f '{{.Size}}' "$tag" | numfmt --to=iec)"

@@ -15,7 +15,7 @@
 namespace sextant::edge {
 namespace {
 
-constexpr absl::Duration kInterval = absl::Seconds(1);
+constexpr absl::Duration kRefreshInterval = absl::Seconds(1);
 constexpr absl::Duration kRemembered = absl::Minutes(1);
 constexpr absl::Duration kLately = absl::Seconds(5);
 constexpr absl::Duration kPatience = absl::Seconds(2);
@@ -51,7 +51,7 @@ EdgeLogins::EdgeLogins(Regions* regions, bool needs_login,
 
 void EdgeLogins::Start() {
   cache_.Start(
-      kInterval, [this] { Refresh(); }, changed_);
+      kRefreshInterval, [this] { Refresh(); }, changed_);
 }
 
 void EdgeLogins::Stop() {
@@ -70,7 +70,7 @@ void EdgeLogins::ReadUsersAgain(const std::function<void(bool)>& done) {
   }
   // The change may have come just after the refusal, and before this call.
   cache_.Refresh(
-      [this, done, asked = run::Now()] { done(changed_at_.load() + kInterval >= asked); });
+      [this, done, asked = run::Now()] { done(changed_at_.load() + kRefreshInterval >= asked); });
 }
 
 void EdgeLogins::Refresh() {

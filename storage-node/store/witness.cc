@@ -33,7 +33,7 @@ bool GetBody(std::string_view* bytes, std::string_view* body) {
          crc == Crc32c(*body);
 }
 
-absl::Status Damaged() { return absl::DataLossError("witness file is damaged"); }
+absl::Status DamagedWitness() { return absl::DataLossError("witness file is damaged"); }
 
 template <typename Map, typename EncodeValue>
 void PutEntries(const Map& entries, EncodeValue encode, std::string* out) {
@@ -50,13 +50,13 @@ void PutEntries(const Map& entries, EncodeValue encode, std::string* out) {
 template <typename Take>
 absl::Status GetEntries(std::string_view* in, Take take) {
   uint64_t count;
-  if (!GetVarint(in, &count)) return Damaged();
+  if (!GetVarint(in, &count)) return DamagedWitness();
   for (uint64_t i = 0; i < count; ++i) {
     std::string_view key, value;
     uint64_t size;
     if (!GetBytes(in, kSegmentKeyBytes, &key) || !GetVarint(in, &size) ||
         !GetBytes(in, size, &value)) {
-      return Damaged();
+      return DamagedWitness();
     }
     RETURN_IF_ERROR(take(key, value));
   }
@@ -204,14 +204,14 @@ std::optional<Surroundings> DecodeSurroundings(std::string_view file) {
 absl::StatusOr<Witness> DecodeWitness(std::string_view bytes) {
   uint32_t format;
   std::string_view body;
-  if (!GetBody(&bytes, &body) || !GetFixed32(&body, &format)) return Damaged();
+  if (!GetBody(&bytes, &body) || !GetFixed32(&body, &format)) return DamagedWitness();
   if (format != kDirectoryFormat) {
     return absl::FailedPreconditionError(
         Text("witness file has format ", format, "; this binary knows format ", kDirectoryFormat));
   }
   Witness witness;
   if (!GetFixed64(&body, &witness.sequence) || !GetFixed64(&body, &witness.version)) {
-    return Damaged();
+    return DamagedWitness();
   }
   RETURN_IF_ERROR(GetEntries(&body, [&](std::string_view key, std::string_view value) {
     const absl::StatusOr<SegmentState> state = DecodeState(key, value);
@@ -224,7 +224,7 @@ absl::StatusOr<Witness> DecodeWitness(std::string_view bytes) {
     if (mark.ok()) witness.marks[segment] = *mark;
     return mark.status();
   }));
-  if (!body.empty()) return Damaged();
+  if (!body.empty()) return DamagedWitness();
   return witness;
 }
 

@@ -2,7 +2,7 @@
 sextant_test(cli_command_test RPC USES cluster LABELS integration
              SOURCES archive_history_test.cc follower_test.cc backup_test.cc command_test.cc folder_test.cc prompt_test.cc
                      region_fencing_test.cc region_test.cc restore_point_test.cc volume_repair_test.cc region_access_test.cc
-             DEPS sextant_cluster sextant_sql_service sextant_sql_testing)
+             DEPS sextant_cluster sextant_services sextant_sql_testing)
 sextant_cases(cli_command_test LONG MATCHING ArchiveHistoryTest FollowerCommandTest RegionFencingTest RegionAccessTest
               RestorePointTest ReleasedArchiveTest "RegionCommandTest.(Readers|OneIsLost|ANewOne)"
               "VolumeRepairTest.(Many|Refuses|TheLast|Works|Repairs|ADisk)")

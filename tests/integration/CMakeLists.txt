@@ -1,7 +1,7 @@
 # What the tests of whole clusters share: the two kinds of cluster, a SQL client, a workload with a judge.
 add_library(sextant_integration STATIC
   command.cc embedded_sql_cluster.cc ledger.cc process_cluster.cc sql_client.cc)
-target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client sextant_embedded sextant_sql_service
+target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client sextant_embedded sextant_services
                       sextant_cluster sextant_testing sextant_test_folders)
 sextant_reads_headers(sextant_integration shell)
 add_dependencies(sextant_integration sextant_test_programs)
@@ -33,8 +33,8 @@ sextant_cases(cluster_test USES idle_machine MATCHING UnderFullLoad)
 # certificates, and through an edge with an etcd of the test's own.
 sextant_test(connections_test RPC USES cluster LABELS integration
              SOURCES console_test.cc edge_test.cc http_test.cc lost_commit_test.cc refused_commands_test.cc security_test.cc usage_test.cc command.cc
-             DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
-                  sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json)
+             DEPS sextant_io sextant_client sextant_cluster sextant_edge_routes sextant_http_client
+                  sextant_sql_testing sextant_testing nlohmann_json::nlohmann_json)
 sextant_cases(connections_test USES load MATCHING RefusedCommandsTest.Every)
 sextant_cases(connections_test LONG MATCHING MirroredRegionsTest "EdgeTest.(OneConnection|ARoute)"
               RefusedCommandsTest.Every RefusedByReleaseTest "SecurityTest.(NodesTake|AFailover)")
@@ -73,14 +73,14 @@ sextant_test(entrances_test RPC WHOLE LONG USES cluster LABELS integration
                      entrances/secure_cluster.cc command.cc
                      entrances/entrances_test.cc entrances/isolation_test.cc entrances/limits_test.cc
                      entrances/sessions_test.cc
-             DEPS sextant_client sextant_cluster sextant_http_client sextant_mysql_client sextant_testing
+             DEPS sextant_client sextant_cluster sextant_http_client sextant_sql_testing sextant_testing
                   nlohmann_json::nlohmann_json)
 set_tests_properties(entrances_test PROPERTIES COST 3.5) # It starts before the loads, or the run would end with it alone.
 add_dependencies(entrances_test sextant_test_programs)
 
 # The traditional path has no storage nodes, and its tests need none of the clusters above.
 add_library(sextant_binlog_processes INTERFACE)
-target_link_libraries(sextant_binlog_processes INTERFACE sextant_client sextant_cluster sextant_binlog_testing
+target_link_libraries(sextant_binlog_processes INTERFACE sextant_client sextant_cluster sextant_sql_testing
                       sextant_rpc sextant_testing)
 sextant_test(binlog_test RPC USES cluster LABELS integration
              SOURCES binlog_power_loss_test.cc binlog_release_test.cc binlog_reseed_test.cc binlog_test.cc

@@ -2,6 +2,12 @@
 if(NOT SEXTANT_SANITIZER)
   sextant_command_test(install LONG USES load LABELS package
                        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+  set(shipped sextant sextant-storage-node sextant-compute-node sextant-edge-node sextant_fault_preload sextant_sqlite
+              sextant_sqlite_client sextant_public_client)
+  list(TRANSFORM shipped REPLACE ".+" "$<TARGET_FILE:\\0>")
+  sextant_command_test(shipped_files LABELS package
+                       COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shipped_files_test.py
+                               ${CMAKE_CXX_COMPILER} ${shipped})
 endif()
 
 sextant_command_test(build_after_upgrade LABELS package

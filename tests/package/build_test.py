@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The build after changes of the system: upgraded headers, an unrelated package, a held package, and no Debian.
 
+It also checks the number of jobs, and the warnings that are errors.
+
 `build_test.py COMPILER` builds a tiny project with the modules in cmake/. Its system headers, its compiler cache and
 dpkg's database are folders of the test.
 """
@@ -30,7 +32,6 @@ SOURCES = {
                           "target_link_libraries(app PRIVATE sextant_options plain)\nsextant_reads_headers(app tiny)\n",
     "app/main.cc": "#include <precompiled.h>\nint Plain();\nint main() { return 10 * kPrecompiled + Plain(); }\n",
     "app/plain.cc": "#include <plain.h>\nint Plain() { return kPlain; }\n",
-    "tests/simulation/mutants/mutants.json": "",
 }
 
 
@@ -109,6 +110,56 @@ class SystemHeadersTest(FolderTest):
         self.install("other/other.h", "kOther", 1)
         self.assertEqual(self.build(), 11)
         self.assertEqual(self.built_files(), before)
+
+
+class WarningsTest(FolderTest):
+    def compile(self, body: str) -> subprocess.CompletedProcess[str]:
+        write(self.folder / "CMakeLists.txt",
+              f"cmake_minimum_required(VERSION 4.4)\nproject(tiny CXX)\nlist(APPEND CMAKE_MODULE_PATH {ROOT}/cmake)\n"
+              "set(CMAKE_CXX_STANDARD 23)\ninclude(SextantTargets)\nadd_library(tiny tiny.cc)\n"
+              "target_link_libraries(tiny PRIVATE sextant_options)\n")
+        write(self.folder / "tiny.cc", '#include "absl/status/statusor.h"\nabsl::Status Sync();\n'
+                                       f"absl::StatusOr<int> Read();\nvoid Commit() {{ {body} }}\n")
+        self.attempt("cmake", "-G", "Ninja", "-S", self.folder, "-B", self.folder / "build",
+                     f"-DCMAKE_CXX_COMPILER={COMPILER}")
+        return self.attempt("ninja", "-C", self.folder / "build", CCACHE_DISABLE="1")
+
+    def test_a_dropped_status_is_an_error(self) -> None:
+        done = self.compile("Sync(); Read();")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertEqual(done.stdout.count("error: ignoring return"), 2, done.stdout)
+
+    def test_another_warning_does_not_stop_the_build(self) -> None:
+        done = self.compile("int unused; Sync().IgnoreError();")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("warning: unused variable", done.stdout)
+
+
+class JobsTest(FolderTest):
+    def jobs(self, gib: int, groups: str = "0::/", limits: dict[str, object] | None = None, given: str = "") -> int:
+        """On a machine with eight processors, and this much available memory."""
+        write(self.folder / "proc/meminfo", f"MemTotal: {2 * gib << 20} kB\nMemAvailable: {gib << 20} kB\n")
+        write(self.folder / "proc/self/cgroup", groups + "\n")
+        for name, limit in (limits or {}).items():
+            write(self.folder / "sys/fs/cgroup" / name, f"{limit}\n")
+        return int(self.attempt(ROOT / "deploy/build-jobs.sh", TEST_SEXTANT_ROOT=str(self.folder), JOBS=given,
+                                OMP_NUM_THREADS="8").stdout)
+
+    def test_processors_and_memory_limit_them(self) -> None:
+        self.assertEqual([self.jobs(gib) for gib in (64, 8, 1)], [8, 4, 1])
+
+    def test_so_does_the_limit_of_a_container(self) -> None:
+        self.assertEqual(self.jobs(64, limits={"memory.max": "max"}), 8)
+        self.assertEqual(self.jobs(64, limits={"memory.max": 4 << 30}), 2)
+
+    def test_so_does_that_of_an_outer_group(self) -> None:
+        self.assertEqual(self.jobs(64, "0::/a/b", {"a/b/memory.max": "max", "a/memory.max": 6 << 30}), 3)
+
+    def test_so_does_that_of_version_1_whose_group_is_mounted_as_the_top(self) -> None:
+        self.assertEqual(self.jobs(64, "5:cpu:/\n4:memory:/docker/a", {"memory/memory.limit_in_bytes": 4 << 30}), 2)
+
+    def test_a_given_number_holds(self) -> None:
+        self.assertEqual(self.jobs(1, given="5"), 5)
 
 
 class InstallDepsTest(FolderTest):

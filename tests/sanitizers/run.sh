@@ -17,9 +17,9 @@ cd "$(dirname "$0")/../.."
 # they are in different groups, and neither waits for the build of the servers.
 declare -A groups=(
   [stores]="store_test rocksdb_store_test"
-  [volumes]="embedded_test pages_test write_lock_test"
-  [servers]="journal_test storage_node_test storage_service_test channel_test page_channel_test rpc_channel_test
-             client_rules_test client_session_test record_logs_test shared_links_test failover az-outage"
+  [volumes]="embedded_test pages_test"
+  [servers]="journal_test storage_node_test storage_service_test channel_test rpc_channel_test client_session_test
+             failover az-outage"
 )
 unit_tests=() scenarios=() servers=()
 chosen=${CHECKS:-${!groups[*]}}
@@ -67,7 +67,7 @@ for preset in "$@"; do
   build=$PWD/build/$preset
   results=$build/results
   cmake --preset "$preset" -DSEXTANT_BUILD_TESTS=ON -DSEXTANT_BUILD_BENCH=OFF >/dev/null
-  ninja -C "$build" -j "${JOBS:-$(nproc)}" planted_bugs "${servers[@]}" "${unit_tests[@]}"
+  ninja -C "$build" -j "$(deploy/build-jobs.sh)" planted_bugs "${servers[@]}" "${unit_tests[@]}"
 
   for bug in ${planted[$preset]}; do
     if is_clean "planted-$bug" "$build/test-bin/planted_bugs" "$bug" || ((${#reports[@]} == 0)); then

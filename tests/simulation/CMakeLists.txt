@@ -22,22 +22,18 @@ sextant_library(sextant_simulation RPC
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
-                DEPS sextant_branch_copier sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_placement sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
-                     absl::btree absl::flat_hash_map)
+                DEPS sextant_client sextant_compute_machines sextant_edge sextant_fault_load sextant_journal
+                     sextant_links sextant_placement sextant_services sextant_storage_node sextant_store_core
+                     sextant_testing sextant_volume Boost::context absl::btree absl::flat_hash_map)
 
-block()
-  set(SEXTANT_FILES_A_UNIT 16) # one unit, which reads the headers once
-  sextant_library(sextant_shard_simulation RPC
-                  SOURCES shards/lock_watch.cc shards/router_host.cc shards/shard_checker.cc shards/shard_client.cc
-                          shards/shard_faults.cc shards/shard_operator.cc shards/shard_plan.cc shards/shard_reach.cc
-                          shards/shard_run.cc shards/shard_volume.cc shards/shard_world.cc shards/shard_writer.cc
-                          shards/volume_line.cc
-                  DEPS sextant_shard_router sextant_shard_split sextant_simulation)
-  sextant_library(sextant_world_simulation RPC
-                  SOURCES worlds/full_links_drill.cc worlds/held_log_drill.cc worlds/shared_disk_drill.cc worlds/world.cc
-                          worlds/world_cluster.cc worlds/world_run.cc
-                  DEPS sextant_simulation)
-endblock()
+sextant_library(sextant_world_simulation RPC
+                SOURCES shards/lock_watch.cc shards/router_host.cc shards/shard_checker.cc shards/shard_client.cc
+                        shards/shard_faults.cc shards/shard_operator.cc shards/shard_plan.cc shards/shard_reach.cc
+                        shards/shard_run.cc shards/shard_volume.cc shards/shard_world.cc shards/shard_writer.cc
+                        shards/volume_line.cc
+                        worlds/full_links_drill.cc worlds/held_log_drill.cc worlds/shared_disk_drill.cc worlds/world.cc
+                        worlds/world_cluster.cc worlds/world_run.cc
+                DEPS sextant_shard_router sextant_shard_split sextant_simulation)
 
 find_package(Git QUIET)
 set(SEXTANT_COMMIT "unknown")
@@ -51,7 +47,7 @@ endif()
 
 # Compiled once for all of them: the command line costs more than all the rest.
 sextant_library(sextant_simulator_main RPC SOURCES main.cc ALONE run/runner.cc
-                DEPS sextant_shard_simulation sextant_world_simulation)
+                DEPS sextant_world_simulation)
 target_include_directories(sextant_simulator_main PRIVATE ${CLI11_INCLUDE_DIR})
 
 # A simulator over the code under test, some of whose sources may be replaced.
@@ -84,13 +80,12 @@ foreach(mutant IN LISTS mutants)
   sextant_simulator_mutant(${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${mutant} ${${mutant}_SOURCES})
 endforeach()
 
-# Those of commits across shards are compiled for their model already, and are only linked here.
+# Those of commits across shards have their table beside their model.
 set(commits ${PROJECT_SOURCE_DIR}/sql/shard/commit)
 sextant_mutants(mutants ${commits}/mutants.json ${commits})
 foreach(mutant IN LISTS mutants)
   if(${mutant}_IS_TESTED)
-    sextant_simulator_mutant(${commits}/mutants.json ${mutant})
-    target_link_libraries(sextant-simulator-${mutant} PRIVATE shard_rules_${mutant})
+    sextant_simulator_mutant(${commits}/mutants.json ${mutant} ${${mutant}_SOURCES})
   endif()
 endforeach()
 

@@ -45,7 +45,7 @@ uint64_t KeyOf(std::string_view sql) {
   return key;
 }
 
-size_t SizeOf(const Pages& pages) {
+size_t EntryCount(const Pages& pages) {
   return std::min<size_t>(pages.crashes.load(std::memory_order_acquire), kMaxEntries);
 }
 
@@ -71,7 +71,7 @@ int CrashBook::file() { return book_file; }
 uint32_t CrashBook::TimesOf(std::string_view sql) {
   const Pages* const pages = book.load(std::memory_order_acquire);
   if (pages == nullptr) return 0;
-  const size_t size = SizeOf(*pages);
+  const size_t size = EntryCount(*pages);
   if (size == 0) return 0;  // as ever
   const uint64_t key = KeyOf(sql);
   uint32_t times = 0;
@@ -86,7 +86,7 @@ std::vector<CrashBook::Entry> CrashBook::Entries() {
   const Pages* const pages = book.load(std::memory_order_acquire);
   if (pages == nullptr) return entries;
   const uint32_t crashes = pages->crashes.load(std::memory_order_acquire);
-  for (size_t i = 1; i <= SizeOf(*pages); ++i) {
+  for (size_t i = 1; i <= EntryCount(*pages); ++i) {
     const Record& record = pages->records[(crashes - i) % kMaxEntries];
     entries.push_back({std::string(record.shown, record.shown_bytes), record.times});
   }

@@ -18,7 +18,7 @@ namespace sextant::sql {
 namespace {
 
 // It takes the first pages of each level for typical ones. The result is SQLite's code.
-int EstimateRows(sqlite3* db, const std::string& table, Value* rows) {
+int SampleRowCount(sqlite3* db, const std::string& table, Value* rows) {
   constexpr int kSampledLeaves = 16;
   SqliteQuery page(db,
                    "SELECT pagetype = 'leaf', ncell FROM dbstat('main') WHERE name = ? AND "
@@ -68,7 +68,7 @@ int CompleteStep(sqlite3* db, const schema::Database& database, Row* step) {
   step->push_back(key != nullptr ? Value(key->name) : Value());
   step->push_back(key != nullptr ? Value(int64_t{std::ssize(key->parts)}) : Value());
   Value& rows = step->emplace_back();
-  return is_scan && !table.columns.empty() ? EstimateRows(db, table.name, &rows) : SQLITE_OK;
+  return is_scan && !table.columns.empty() ? SampleRowCount(db, table.name, &rows) : SQLITE_OK;
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ namespace {
 using compute::Adoption;
 using compute::WriterVolume;
 
-constexpr uint64_t kPages = 40;  // of two groups
+constexpr uint64_t kRegionPages = 40;  // of two groups
 const char* const kNodes[] = {"az1-a", "az1-b", "az2-a", "az2-b", "az3-a", "az3-b"};
 
 std::string PageAt(WriterVolume* volume, Lsn lsn, PageNo page) {
@@ -64,7 +64,7 @@ void Commit(const Region& region, Prng* prng) {
   auto view = volume.OpenView(volume.head());
   ASSERT_OK(view);
   std::set<uint64_t> pages;
-  for (uint64_t i = prng->Between(1, 5); i > 0; --i) pages.insert(prng->Below(kPages));
+  for (uint64_t i = prng->Between(1, 5); i > 0; --i) pages.insert(prng->Below(kRegionPages));
   std::vector<compute::PageWrite> writes;
   for (const uint64_t page : pages) {
     auto base = volume.ReadPage(**view, PageNo(page));
@@ -100,7 +100,7 @@ void ExpectTheSame(const Region& copy, const Region& origin) {
   ASSERT_OK(copy.volume().Drain(kLong));
   const Lsn lsn = origin.volume().vdl();
   ASSERT_EQ(copy.volume().vdl(), lsn);
-  for (uint64_t page = 0; page < kPages; ++page) {
+  for (uint64_t page = 0; page < kRegionPages; ++page) {
     ASSERT_EQ(PageAt(&copy.volume(), lsn, PageNo(page)),
               PageAt(&origin.volume(), lsn, PageNo(page)))
         << page;
