@@ -6,8 +6,7 @@ include(CMakePackageConfigHelpers)
 set(cmake_folder ${CMAKE_INSTALL_LIBDIR}/cmake/sextant)
 install(TARGETS sextant_public_client EXPORT sextant COMPONENT dev
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}
-        FILE_SET HEADERS DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/sextant
-        FILE_SET former DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/sextant)
+        FILE_SET HEADERS DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/sextant)
 install(EXPORT sextant NAMESPACE sextant:: FILE sextant-targets.cmake DESTINATION ${cmake_folder} COMPONENT dev)
 # A program that was written against a release builds with every later one.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/sextant-config-version.cmake COMPATIBILITY AnyNewerVersion)
