@@ -61,7 +61,7 @@ frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jd
 # The databases that bench/peers starts by itself, in folders of its own.
 peers=("$postgresql" mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(
-  "${versioned[@]}" libsqlite3-0 libzstd1 libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libedit2 libjemalloc2 libsystemd0
+  "${versioned[@]}" libsqlite3-0 libzstd1 libprometheus-cpp-core1.0 libedit2 libjemalloc2 libsystemd0
   libmariadb3 libpq5
   ca-certificates # for S3; libcurl only recommends it
 )
