@@ -32,8 +32,8 @@ class FrameStream : public SqlStream {
 };
 
 // A session of the node that is called `address` and has its channel at `channel`
-// (NodeReport::channel). An error: why the node refuses; nullopt: there is no channel to it, or
-// its release cannot say there whether it is the node that `address` names: try gRPC.
+// (NodeReport::channel). An error: why the node refuses; nullopt: there is no channel to it, so try
+// gRPC.
 absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std::string& address,
                                                                       const std::string& channel,
                                                                       run::Deadline deadline,

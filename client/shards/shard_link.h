@@ -102,7 +102,7 @@ class ShardLink {
   std::unique_ptr<shard::MoreRows> untaken_;
   std::optional<sql::Error> untold_loss_;  // of the session; the next request fails with it
   Instant asked_at_;
-  absl::Duration idle_limit_ = absl::Seconds(30);  // the default, for a shard that does not tell
+  absl::Duration idle_limit_ = absl::Seconds(30);  // the default, until the shard has told it
   std::shared_ptr<const ClientActivity> client_;
   uint64_t told_progress_ = 0;
   bool has_keeper_ = false;

@@ -18,6 +18,7 @@ constexpr size_t kMaxBacklogBytes = rpc::kMaxPiecedBytes + channel::kMaxPayloadB
 
 v1::SqlHello HelloOfNode() {
   v1::SqlHello hello;
+  // The clients, edges and routers of the previous release fall back to older forms without these.
   hello.set_is_checked(true);
   hello.set_takes_control_fields(true);
   return hello;

@@ -130,7 +130,7 @@ TEST_F(SqlServiceTest, AClientsParameterGivesAShardNoOrders) {
   EXPECT_EQ(Batch(request).error().message(), "the statement has no parameter sextant shard");
 }
 
-TEST_F(SqlServiceTest, OnlyAnEarlierReleaseSendsControlDataAsText) {
+TEST_F(SqlServiceTest, NoTextIsTakenForControlData) {
   Open();
   v1::SqlRequest addressed = MakeRequest("SELECT 1");
   v1::NamedValue* const volume = addressed.mutable_statements(0)->add_named_parameters();
@@ -144,13 +144,6 @@ TEST_F(SqlServiceTest, OnlyAnEarlierReleaseSendsControlDataAsText) {
   note.mutable_statements(0)->mutable_mysql();
   v1::SqlRequest failing = MakeRequest("SELECT mysql_fail('mysql:1406 too long')");
 
-  EXPECT_THAT(Batch(addressed).error().message(), ::testing::Not(HasSubstr("parameter")));
-  EXPECT_EQ(Batch(lock).results(0).rows(0).values(0).integer(), 1);
-  EXPECT_THAT(Batch(note).error().message(), HasSubstr("mysql:1146"));
-  EXPECT_EQ(Batch(failing).error().message(), "mysql:1406 too long");
-
-  for (v1::SqlRequest* request : {&addressed, &lock, &note, &failing})
-    request->set_has_control_fields(true);
   EXPECT_EQ(Batch(addressed).error().message(), "the statement has no parameter sextant volume");
   EXPECT_THAT(Batch(lock).error().message(), HasSubstr("has 0 parameters"));
   EXPECT_FALSE(Batch(note).has_error());

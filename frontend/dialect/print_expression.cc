@@ -360,7 +360,7 @@ void SqlWriter::Case(const Expr& expr) {
 void SqlWriter::Collate(const Expr& expr, Binding place) {
   const std::optional<sql::Collation> collation = CollationNamed(expr.text);
   if (!collation) return cursor_.Refuse(Text("collation ", expr.text), sql::kCollationAdvice);
-  if (sql::IsUnicode(*collation)) NeedSchema();  // so a node of an earlier release translates it
+  if (sql::IsUnicode(*collation)) NeedSchema();
   if (warning_.empty()) warning_ = sql::SubstitutionWarning(sql::NormalMysqlName(expr.text));
   Enclosed(place > kCollate, [&] { As(expr.args[0], {.collation = sql::SqliteName(*collation)}); });
 }

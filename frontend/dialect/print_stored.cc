@@ -64,7 +64,7 @@ void SqlWriter::ImplicitDefault(const ColumnInfo& column) {
 
 void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
   if (value.kind == Expr::kDefault) {
-    // A node that translates again replaces it; an earlier release reports a syntax error.
+    // A node that translates again replaces it.
     if (column == nullptr && is_definition_)
       cursor_.Refuse("DEFAULT in a trigger", "leave the column out");
     if (column == nullptr) return Write(schema_ == nullptr ? "DEFAULT" : "NULL");

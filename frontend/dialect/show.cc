@@ -19,8 +19,8 @@
 namespace sextant::mysql {
 namespace {
 
-// SQLite's own catalog has these, so they also work with a compute node of an earlier release. A
-// node that translates the statement again leaves out the shadow tables of virtual tables.
+// SQLite's own catalog has these, so they also work if the node does not translate. A node that
+// translates the statement again leaves out the shadow tables of virtual tables.
 std::string FromTableNames(bool is_at_node) {
   std::string sql =
       " FROM main.sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' "

@@ -107,7 +107,7 @@ std::optional<MysqlError> Statements::Forbids(const Plan& plan) const {
         1792, is_open ? "this transaction was begun READ ONLY: end it, then write"
                       : "the session is READ ONLY: run SET SESSION TRANSACTION READ WRITE");
   }
-  // A node checks the condition too, unless it is of an earlier release.
+  // A node checks the condition too, but only for a table that it finds in its schema.
   const bool changes_all = (plan.verb == Verb::kUpdate || plan.verb == Verb::kDelete) &&
                            !plan.has_where && !plan.has_limit;
   if (changes_all && session_.Number("sql_safe_updates") == 1) {

@@ -57,8 +57,6 @@ absl::StatusOr<SettingChanges> PresetChanges(std::string_view preset) {
     return absl::InvalidArgumentError(
         Text("there is no preset \"", preset, "\": the presets are innodb, mysql and libsql"));
   }
-  // The other two do not name mysql_isolation, because a writer of an earlier release would refuse
-  // it.
   SettingChanges changes = {{"concurrent_transactions", true},
                             {"foreign_keys", true},
                             {"mysql_semantics", !name.Is("LIBSQL")}};

@@ -24,7 +24,6 @@ struct DatabaseSettings {
   bool operator==(const DatabaseSettings&) const = default;
 };
 
-// A writer of 0.7.0 or earlier refuses this name.
 inline constexpr std::string_view kAutoStatistics = "auto_statistics";
 
 struct SettingInfo {

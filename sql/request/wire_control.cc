@@ -139,7 +139,6 @@ absl::Status CheckControlFields(const v1::SqlRequest& request) {
 }
 
 void ControlToProto(const Statement& in, v1::SqlStatement* out) {
-  out->set_for_update(!in.kind.locking.empty());  // all that earlier releases know
   for (const LockingClause& clause : in.kind.locking) {
     v1::LockingClause* const added = out->add_locking();
     added->set_offset(clause.offset);

@@ -10,7 +10,6 @@
 #include <string>
 
 #include "sql/request/lock_call.h"
-#include "sql/request/release_0_4_0.h"
 #include "sql/request/wire_control.h"
 #include "sql/shard/step_statement.h"
 
@@ -83,7 +82,7 @@ TEST(Wire, EveryFieldOfAResponseSurvives) {
   EXPECT_EQ(message.DebugString(), expected);
 }
 
-TEST(Wire, ALockQuestionTravelsInAFieldAndInTheEarlierForm) {
+TEST(Wire, ALockQuestionTravelsInAField) {
   const std::string name("a \0\xff", 4);
   const Error asked{.code = absl::StatusCode::kInvalidArgument,
                     .mysql_number = LockQuestion::kErrorNumber,
@@ -92,18 +91,17 @@ TEST(Wire, ALockQuestionTravelsInAFieldAndInTheEarlierForm) {
   v1::SqlResponse message;
   ToProto(Response{.error = ToError(ToStatus(asked))}, &message);
   const Error arrived = FromProto(&message).error.value_or(Error());
-  for (const auto& question : {arrived.lock_question, release_0_4_0::ReadLockQuestion(arrived)}) {
-    ASSERT_NE(question, nullptr);
-    EXPECT_EQ(question->place, 7U);
-    EXPECT_EQ(question->call.function, LockCall::kIsUsed);
-    EXPECT_EQ(question->call.name, name);
-    EXPECT_EQ(question->call.timeout_ms, 1500);
-  }
+  const auto& question = arrived.lock_question;
+  ASSERT_NE(question, nullptr);
+  EXPECT_EQ(question->place, 7U);
+  EXPECT_EQ(question->call.function, LockCall::kIsUsed);
+  EXPECT_EQ(question->call.name, name);
+  EXPECT_EQ(question->call.timeout_ms, 1500);
 }
 
 TEST(Wire, DefaultsSetNoField) {
   v1::SqlRequest request;
-  EXPECT_EQ(ToProto(FromProto(&request)).DebugString(), "has_control_fields: true\n");
+  EXPECT_EQ(ToProto(FromProto(&request)).DebugString(), "");
   v1::SqlResponse response;
   ToProto(FromProto(&response), &response);
   EXPECT_EQ(response.DebugString(), "");

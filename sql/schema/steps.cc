@@ -131,7 +131,7 @@ void Redefine(const Database& database, const Object& object, const Table& table
   steps->push_back(Text("SELECT 1 FROM ", object.Path(), " WHERE 0"));
   steps->push_back(Text("CREATE TABLE ", spare, definitions));
   steps->push_back("DROP TABLE " + spare);
-  // The text is exactly that of a rebuild, which a shard of an earlier release makes instead.
+  // The text is exactly that of a rebuild, so the schema does not show the way of the change.
   const std::string name = Quoted(object.name, IsNamedElsewhere(database, object) ? '`' : '"');
   ReplaceText(database, object, Text("CREATE TABLE ", name, definitions), steps);
 }

@@ -50,7 +50,7 @@ struct Definition {
   Value (*function)(Call&);
   bool takes_null = false;  // otherwise a NULL among the arguments makes the result NULL
   // The position of a further argument with rules, or 0. Tables have calls without it, whose
-  // results must stay as they are. Releases up to 0.7.0 ignore it.
+  // results must stay as they are.
   int rules_at = 0;
 };
 

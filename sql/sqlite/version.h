@@ -7,7 +7,7 @@
 
 namespace sextant::sql {
 
-// "sextant 0.1.0 (SQLite 3.40.1)"
+// "sextant 1.2.3 (SQLite 3.40.1)"
 inline std::string WithSqliteVersion(const std::string& version_line) {
   return version_line + " (SQLite " + sqlite3_libversion() + ")";
 }
