@@ -78,7 +78,6 @@ struct ClusterState {
   // Set once the writer has been open for the first time: the volume exists.
   bool is_volume_created = false;
   std::vector<NodeState> nodes;  // storage nodes in zone order, the writer, the readers
-  // Apart from the nodes, for the commands of earlier releases would take it for a second writer.
   std::optional<NodeState> edge;
   Home home;  // where and when it was written; empty: by an old release
   // It was written elsewhere: the addresses are those of the folder that this one is a copy of.
@@ -88,8 +87,8 @@ struct ClusterState {
   // Folders of the servers' programs, now and before the last upgrade. Empty: those beside the
   // `sextant` that starts them.
   std::string programs, programs_before;
-  // Of the programs that were started last (programs.h); unset: an older command started them.
-  std::optional<std::vector<std::string>> features;
+  // Of the programs that were started last (programs.h).
+  std::vector<std::string> features;
   std::optional<NamedDatabase> database;  // unset: main
 
   const NodeState& writer() const;

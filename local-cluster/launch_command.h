@@ -15,7 +15,7 @@ struct Binaries {
   std::string storage_node;
   std::string compute_node;
   std::string folder;
-  // Not every release has it.
+  // It need not be installed.
   std::string edge_node() const { return folder + "/sextant-edge-node"; }
   std::string ProgramOf(const NodeState& node) const {
     return node.is_edge() ? edge_node() : node.is_compute() ? compute_node : storage_node;

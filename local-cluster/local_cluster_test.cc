@@ -1,6 +1,9 @@
 // LocalCluster with stand-ins for the servers: small scripts that write a ready file and wait.
 #include "local-cluster/local_cluster.h"
+#include "common/base/release.h"
+#include "common/base/text.h"
 #include "local-cluster/launch_command.h"
+#include "local-cluster/programs.h"
 #include "tests/support/temporary_folder.h"
 
 #include <gtest/gtest.h>
@@ -232,20 +235,29 @@ TEST_F(LocalClusterTest, OnlyProcessesOfThisFolderAndThisBootAreNamed) {
   std::ofstream(StatePath(dir())) << StateToJson(state);
 }
 
-// Releases that did not note the folder wrote "127.0.0.1" and no home.
-TEST_F(LocalClusterTest, AFileOfAnOldReleaseNamesItsProcessesAndNotThoseOfACopy) {
-  Install("sextant-storage-node",
-          "#!/bin/sh\nwhile [ \"$1\" != --ready-file ]; do shift; done\n"
-          "echo \"{\\\"pid\\\": $$}\" > $2.new && mv $2.new $2\nwhile :; do sleep 1; done\n");
+TEST_F(LocalClusterTest, AFileWithoutAHomeOpensOnlyWhenItsNodesHaveStopped) {
   auto cluster = OpenOrCreate(dir());
   ASSERT_TRUE(cluster.ok()) << cluster.status();
   ASSERT_TRUE(cluster->Start({"az1-a"}, "", kGenerous).ok());
   ClusterState old = cluster->state();
   old.home = {};
   std::ofstream(StatePath(dir())) << StateToJson(old);
-  fs::copy(dir(), root_ + "/copy", fs::copy_options::recursive);
-  EXPECT_EQ(CountIn(*LoadState(dir()), ProcessState::kRunning), 1);
-  EXPECT_TRUE(LoadState(root_ + "/copy")->is_stopped());
+  EXPECT_THAT(LoadState(dir()).status().ToString(), ::testing::HasSubstr("has a release before"));
+  KillNodes(old, {"az1-a"});
+  const absl::StatusOr<ClusterState> stopped = LoadState(dir());
+  ASSERT_TRUE(stopped.ok()) << stopped.status();
+  EXPECT_TRUE(stopped->is_stopped());
+}
+
+TEST_F(LocalClusterTest, ProgramsThatAreTooOldAreRefused) {
+  const auto check = [this](std::string_view of_storage) {
+    Install("sextant-compute-node", Text("#!/bin/sh\necho sextant-compute-node ", kThisRelease));
+    Install("sextant-storage-node", Text("#!/bin/sh\necho sextant-storage-node ", of_storage));
+    return CheckReleaseOf(*FindBinaries()).ToString();
+  };
+  EXPECT_EQ(check(kOldestPeer), "OK");
+  EXPECT_THAT(check("0.7.0"), ::testing::HasSubstr("sextant-storage-node has a release before"));
+  EXPECT_THAT(check(""), ::testing::HasSubstr("is not a Sextant server"));
 }
 
 TEST_F(LocalClusterTest, ACopyGetsAddressesOfItsOwn) {

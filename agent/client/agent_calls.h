@@ -35,11 +35,9 @@ absl::StatusOr<Catalog> OfferPlan(const std::string& address, const Catalog& pla
 absl::StatusOr<v1::Programs> UsePrograms(const std::string& address,
                                          const v1::UseProgramsRequest& request);
 absl::Status Restart(const std::string& address, const v1::RestartRequest& request);
-// UNIMPLEMENTED from these: the agent is of release 0.4.0.
 absl::Status SetRunning(const std::string& address, const v1::SetRunningRequest& request);
 absl::StatusOr<v1::SignResponse> Sign(const std::string& address, const v1::SignRequest& request);
 absl::Status UseAuthority(const std::string& address, const v1::UseAuthorityRequest& request);
-// UNIMPLEMENTED: the agent is of release 0.6.0 or earlier.
 absl::Status ProbeFolder(const std::string& address, const v1::ProbeFolderRequest& request);
 
 }  // namespace sextant::fleet

@@ -43,7 +43,7 @@ class CatalogStore {
   // have been made. With a `lock`, ABORTED: another command has taken that.
   absl::StatusOr<Catalog> Update(const CatalogChange& change, int64_t lock = 0);
 
-  // The certificate authority with its key, for agents of release 0.4.0. Empty: there is none.
+  // The certificate authority with its key, as release 0.4.0 has stored it. Empty: there is none.
   absl::StatusOr<std::string> ReadAuthority();
   absl::Status WriteAuthority(const std::string& authority);
 

@@ -41,7 +41,7 @@ absl::Status CreateVolume(const DatabaseRecord& database, const FleetState& stat
   compute::NodeAnswers answers;
   for (size_t i = 0; i < founders.size(); ++i) {
     if (!listings[i].ok()) continue;
-    ASSIGN_OR_RETURN(answers[founders[i].server->name()], rpc::FromProto(*listings[i], volume));
+    ASSIGN_OR_RETURN(answers[founders[i].server->name()], rpc::FromProto(*listings[i]));
   }
   ASSIGN_OR_RETURN(const auto missing, SegmentsToCreate(database, answers));
   std::map<std::string, std::vector<protocol::CreateSegmentRequest>> by_node;

@@ -73,14 +73,12 @@ TEST_F(AccessTest, OnlyTheCertificatesOfTheClusterAndItsRegionsAreAccepted) {
   EXPECT_TRUE(accepts(7)) << "its plan may have won";
 }
 
-TEST_F(AccessTest, ACertificateIsRenewedForTheIdOnlyIfEverySignerAddsIt) {
+TEST_F(AccessTest, ACertificateIsRenewedForTheIdOnlyIfThereIsASigner) {
   MachineReport& own = cluster_.machine("m4");
   own.set_certificate_names_cluster(false);
   EXPECT_FALSE(AwaitsClusterId(cluster_.State(), own));
   for (const char* name : {"m1", "m2"}) {
     cluster_.machine(name).set_can_sign(true);
-    EXPECT_FALSE(AwaitsClusterId(cluster_.State(), own));
-    cluster_.machine(name).set_certificate_names_cluster(false);
     EXPECT_TRUE(AwaitsClusterId(cluster_.State(), own));
   }
   own.set_certificate_names_cluster(true);
@@ -153,13 +151,6 @@ TEST_F(AccessTest, OneRecordedMachineOfEachZoneGetsTheKey) {
   for (const char* name : {"m1", "m2", "m3"}) cluster_.machine(name).set_was_heard(false);
   cluster_.catalog.add_draining_machines("m5");
   EXPECT_THAT(NextSigners(), ElementsAre("m4"));
-}
-
-TEST_F(AccessTest, TheCatalogKeepsTheKeyForASilentAgentOfRelease040) {
-  EXPECT_FALSE(NeedsKeyInCatalog(cluster_.State()));
-  cluster_.machine("m2").clear_certificate();
-  cluster_.machine("m2").set_was_heard(false);
-  EXPECT_TRUE(NeedsKeyInCatalog(cluster_.State()));
 }
 
 TEST_F(AccessTest, ADiskStaysRecordedUntilItsNodeServesElsewhere) {

@@ -8,7 +8,7 @@ namespace sextant::fleet {
 absl::Status CheckMachineMayStop(const FleetState& state) {
   const v1::PlacementReport* const report = PlacementOf(state);
   if (report == nullptr || !report->has_missing_member()) {
-    return absl::UnavailableError("no controller of release 0.7.0 or later reports on the storage");
+    return absl::UnavailableError("no controller reports on the storage");
   }
   // A controller cannot report the loss of its own machine.
   for (const MachineReport& machine : state.machines()) {

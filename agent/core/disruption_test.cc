@@ -12,7 +12,7 @@ TEST(Disruption, NeedsARecentReportThatNoMemberIsMissing) {
   controller.set_was_heard(true);
   EXPECT_FALSE(CheckMachineMayStop(state).ok());
   v1::PlacementReport& report = *controller.mutable_placement();
-  EXPECT_FALSE(CheckMachineMayStop(state).ok()) << "release 0.6.0 does not tell";
+  EXPECT_FALSE(CheckMachineMayStop(state).ok()) << "silence is no proof";
   report.set_missing_member("shop: pg 0 on m1-a is behind");
   EXPECT_EQ(CheckMachineMayStop(state).message(), report.missing_member());
   report.set_missing_member("");

@@ -156,7 +156,7 @@ class ViewBuilder {
       placement::NoteMemberState(*id, ParseMemberState(member.state()), &members);
     }
     const std::optional<placement::Copyset> nodes = view_.fleet.CopysetOf(six);
-    if (!nodes.has_value() || !pg.has_membership_epoch()) return std::nullopt;
+    if (!nodes.has_value()) return std::nullopt;
     members.nodes = *nodes;
     for (const v1::ChangeProgress& change : pg.changes()) {
       if (!ids_.contains(change.from()) || !ids_.contains(change.to())) return std::nullopt;

@@ -76,7 +76,7 @@ class ServerPlanner {
                               .log_file = cli::LogPath(setup_.dir, log),
                               .drop_environment = setup_.own_variables,
                               .directory = setup_.dir};
-    // Release 0.4.0 would refuse the flag, and an adopted node has its first zone in its settings.
+    // An adopted node has its first zone in its settings, which the environment overrides.
     if (kind == ServerReport::STORAGE && !state_.former_zones().empty()) {
       launch.add_environment = {"SEXTANT_ZONE=" + state_.zone(),
                                 "SEXTANT_FORMER_ZONE=" + absl::StrJoin(state_.former_zones(), ",")};

@@ -18,8 +18,8 @@ std::vector<std::string> NamesOfNodes(const ClusterState& state, bool compute); 
 absl::Status WaitForComputeNodes(LocalCluster* cluster, const std::vector<std::string>& names,
                                  run::Deadline deadline);
 
-// Before nodes are started. FAILED_PRECONDITION: the programs lack a feature of those that ran
-// last. Only `cluster upgrade` can tell whether the cluster uses it.
+// Before nodes are started. FAILED_PRECONDITION: the programs or the running nodes are too old, or
+// the programs lack a feature of those that ran last.
 absl::Status CheckPrograms(LocalCluster* cluster);
 
 // Whatever does not run: storage nodes, compute nodes, the edge. Waits for these unless told not

@@ -50,9 +50,7 @@ absl::StatusOr<v1::ComputeStatus> AwaitConsumer(const GlobalOptions& options,
       return std::move(writer.status);
     }
   }
-  return absl::UnavailableError(
-      "the writer does not report the consumers: retry, or upgrade it if it runs an earlier "
-      "release");
+  return absl::UnavailableError("the writer does not report the consumers: retry");
 }
 
 absl::StatusOr<v1::ComputeStatus> AskForConsumers(const GlobalOptions& options) {

@@ -4,11 +4,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "cli/command/context.h"
-#include "client/session.h"
 #include "common/args/command.h"
-#include "sql/request/database_settings.h"
 
 namespace sextant::cli {
 
@@ -18,7 +15,5 @@ void AddDatabaseVerbs(args::Command* noun, Cli* cli);  // create, list, drop
 // Adds --preset, whose value is checked when it is parsed.
 args::Option* AddPresetOption(args::Command* verb, std::string* preset);
 absl::Status ApplyPreset(const GlobalOptions& options, const std::string& preset);
-
-absl::StatusOr<sql::DatabaseSettings> ReadDatabaseSettings(client::Session& session);
 
 }  // namespace sextant::cli

@@ -204,9 +204,10 @@ void AddRunVerb(args::Command* noun, Cli* cli) {
   verb->add_option("--storage-failpoint", flags->storage_failpoints,
                    "Failpoint for every storage node, to plant a bug. Binlog mode has no "
                    "storage nodes.");
-  verb->add_option("--upgrade-from", flags->run.upgrades_from,
-                   "Starts the scenario everything with the programs of an older release in this "
-                   "folder, and upgrades them under load.")
+  verb->add_option(
+          "--upgrade-from", flags->run.upgrades_from,
+          "Starts the scenario everything with the programs of the previous release in this "
+          "folder. Under load, it upgrades them, goes back and upgrades again.")
       ->type_name("DIR")
       ->check(args::ExistingDirectory());
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });

@@ -6,14 +6,11 @@
 
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
-#include "cli/command/context.h"
 
 namespace sextant::cli {
 
-// `options` name the database, and `writer` is the address of its writer. Errors as
-// backup::ImportVolume.
-absl::StatusOr<backup::CopiedDatabase> ImportAnyFile(const GlobalOptions& options,
-                                                     const std::string& writer,
+// `writer` is the address of the database's writer. Errors as backup::ImportVolume.
+absl::StatusOr<backup::CopiedDatabase> ImportAnyFile(const std::string& writer,
                                                      const std::string& path, uint32_t page_bytes);
 
 }  // namespace sextant::cli

@@ -62,7 +62,7 @@ absl::Status AwaitObserved(fleet::RemoteCluster* cluster, const fleet::DrainName
   return absl::UnavailableError(Text("the drain is not finished, and goes on: ", left));
 }
 
-// A controller of release 0.4.0 does not record them.
+// The controller may not have recorded the newest ones yet.
 void RecordCertificates(const fleet::Reports& reports, fleet::Catalog* catalog) {
   for (fleet::MachineRecord& record : *catalog->mutable_machines()) {
     const fleet::MachineReport* const report = fleet::FindNamed(reports, record.name());

@@ -43,7 +43,7 @@ absl::StatusOr<std::vector<protocol::SegmentStatus>> AllSegments(
     for (const auto& answer : admin::AskStorageNodesOf(*volume, nodes, kSurveyTimeout)) {
       if (!answer.ok()) return absl::UnavailableError(answer.status().message());
       for (const uint64_t named : answer->named_volumes()) volumes.emplace(named);
-      ASSIGN_OR_RETURN(protocol::NodeStatus node, rpc::FromProto(*answer, *volume));
+      ASSIGN_OR_RETURN(protocol::NodeStatus node, rpc::FromProto(*answer));
       std::ranges::move(node.segments, std::back_inserter(segments));
     }
   }

@@ -15,12 +15,12 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/copy_steps.h"
 #include "cli/command/dormant_settings.h"
-#include "cli/command/downgrade_check.h"
 #include "cli/command/import_file.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_login.h"
+#include "cli/command/user_table.h"
 #include "cli/command/work_folder.h"
 #include "client/session.h"
 #include "client/volume.h"
@@ -77,13 +77,12 @@ bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
 }
 
 absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::CopiedDatabase& database,
-                            const GlobalOptions& target, const std::string& writer,
-                            const std::vector<std::string>& nodes,
+                            const std::string& writer, const std::vector<std::string>& nodes,
                             const std::function<absl::Status()>& record = nullptr) {
   RETURN_IF_ERROR(
       database.pages == 0
           ? backup::FinishEmpty(writer)
-          : ImportAnyFile(target, writer, scratch.partial().path(), database.page_bytes).status());
+          : ImportAnyFile(writer, scratch.partial().path(), database.page_bytes).status());
   RETURN_IF_ERROR(copy_filled.Hit());
   if (record) RETURN_IF_ERROR(record());
   AwaitImportedUsers(writer, nodes);
@@ -121,7 +120,7 @@ absl::Status RestoreFurtherShards(LockedCluster* cluster, const file::AtomicFile
     ASSIGN_OR_RETURN(const GlobalOptions shard, cluster->OptionsOf(shard::NameOfShard(number)));
     ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(shard));
     ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(shard));
-    RETURN_IF_ERROR(ImportAnyFile(shard, writer.address, path, written.first.page_bytes).status());
+    RETURN_IF_ERROR(ImportAnyFile(writer.address, path, written.first.page_bytes).status());
     // A session that a router opens earlier counts as one without a login, and is then refused.
     AwaitImportedUsers(writer.address, nodes);
   }
@@ -223,9 +222,7 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
   RETURN_IF_ERROR(
       RestoreFurtherShards(AsLockedCluster(&cluster).get(), scratch, written, wanted.timeout));
   const std::vector<std::string> nodes = cluster.state().ComputeAddresses();
-  RETURN_IF_ERROR(ImportRestored(scratch, database,
-                                 {.dir = cluster.dir(), .endpoints = nodes, .locked = &cluster},
-                                 cluster.state().writer().listen, nodes));
+  RETURN_IF_ERROR(ImportRestored(scratch, database, cluster.state().writer().listen, nodes));
   TellDormantSettings({.dir = cluster.dir()}, /*had_backups=*/true);
   return written;
 }
@@ -260,7 +257,7 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   if (is_new || !written.others.empty()) RETURN_IF_ERROR(backup::MarkIncomplete(writer.address));
   RETURN_IF_ERROR(copy_created.Hit());
   RETURN_IF_ERROR(RestoreFurtherShards(cluster.get(), scratch, written, timeout));
-  RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes, record));
+  RETURN_IF_ERROR(ImportRestored(scratch, database, writer.address, nodes, record));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
   TellDormantSettings(target, /*had_backups=*/true);
   return written;

@@ -170,8 +170,7 @@ absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options) {
   const VolumeId volume(node.status.volume());
   if (!addresses.empty())
     return StoredVolume{std::move(addresses), volume, node.status.has_branch()};
-  return absl::UnavailableError(
-      "the compute node does not name its storage nodes, because it runs an earlier release");
+  return absl::UnavailableError("the compute node does not name its storage nodes");
 }
 
 absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& stored) {

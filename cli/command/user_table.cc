@@ -2,12 +2,14 @@
 #include "cli/command/user_table.h"
 
 #include <utility>
+#include <variant>
 
 #include "absl/strings/match.h"
 #include "common/auth/user_table.h"
 #include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 #include "sql/session/user_cache.h"
 
 namespace sextant::cli {
@@ -33,8 +35,7 @@ absl::StatusOr<std::vector<auth::User>> UserTable::List() {
   });
 }
 
-// The table gets the columns of limits only when it needs them, because the command of an earlier
-// release cannot add users after that.
+// A stored table may lack the columns of limits, and gets them when it needs them.
 absl::Status UserTable::Put(const auth::User& user) {
   RETURN_IF_ERROR(Ask(auth::kMakeUserTable).status());
   RETURN_IF_ERROR(
@@ -54,6 +55,29 @@ absl::Status UserTable::Put(const auth::User& user) {
   return Ask("UPDATE main._sextant_user SET expires = ?2, target = ?3 WHERE name = ?1",
              std::move(values))
       .status();
+}
+
+// Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
+absl::StatusOr<int64_t> CountUsers(const std::string& address) {
+  const auto session = client::Client({address}).NewSession(
+      {.preference = client::Preference::kOnly, .patience = absl::Seconds(10)});
+  UserTable table(session.get());
+  ASSIGN_OR_RETURN(const client::Reply tables, table.Ask(auth::kHasUserTable));
+  if (std::get<int64_t>(tables.rows()[0][0]) == 0) return 0;
+  ASSIGN_OR_RETURN(const client::Reply users,
+                   table.Ask(Text("SELECT count(*) FROM main.", auth::kUserTable)));
+  return std::get<int64_t>(users.rows()[0][0]);
+}
+
+// A node answers a request that manages users only after it has read them again. A reader may not
+// have the imported pages by then, so it is asked until it counts a user.
+void AwaitImportedUsers(const std::string& writer, const std::vector<std::string>& nodes) {
+  const auto enforces = [](const std::string& node) { return CountUsers(node).value_or(1) > 0; };
+  if (!enforces(writer)) return;
+  for (const std::string& node : nodes) {
+    if (node == writer) continue;
+    run::PollUntil(absl::Seconds(10), absl::Milliseconds(20), [&] { return enforces(node); });
+  }
 }
 
 absl::StatusOr<absl::Time> ParseExpiry(const std::string& text, absl::Time now) {

@@ -27,6 +27,13 @@ class UserTable {
   client::Session& session_;
 };
 
+// The number of users of the database, read at one compute node. UNAUTHENTICATED or
+// PERMISSION_DENIED: this process is not logged in as an admin.
+absl::StatusOr<int64_t> CountUsers(const std::string& address);
+// Returns when the writer and `nodes` enforce the users of a database that was just imported. A
+// node that refuses the request enforces them already, and a volume of another engine has none.
+void AwaitImportedUsers(const std::string& writer, const std::vector<std::string>& nodes = {});
+
 // "never", a period from `now` ("30d", "1h30m"), a date (its first moment in UTC) or an RFC 3339
 // time. INVALID_ARGUMENT: it is none of these, or not in the future.
 absl::StatusOr<absl::Time> ParseExpiry(const std::string& text, absl::Time now);

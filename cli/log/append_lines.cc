@@ -165,7 +165,7 @@ class LineSender {
     if (!failure_.ok()) return failure_;
     failure_ = writer_->Flush();
     // The log withholds this advice from a producer whose records it has lost. Only the text tells
-    // the two apart, and release 0.5.0 has the same text.
+    // the two apart.
     const bool is_forgotten =
         client::IsFenced(failure_) && absl::StrContains(failure_.message(), "Join the log again");
     if (shared_in_ == nullptr || !is_forgotten || unknown_ > 0) return failure_;

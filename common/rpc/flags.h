@@ -61,7 +61,7 @@ args::Option* AddByteSize(args::Command* app, const std::string& name,
 // were added.
 std::optional<int> ParseFlags(args::Command* app, int argc, const char* const* argv);
 
-// "sextant-storage-node 0.1.0"
+// "sextant-storage-node 1.2.3"
 std::string VersionLine(const std::string& program);
 
 }  // namespace sextant::rpc
