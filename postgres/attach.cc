@@ -283,7 +283,7 @@ absl::StatusOr<BaseBackup> RequestBackup(Store* store) {
     if (!backups.empty() && backups.back().id >= id) return backups.back();
     if (!is_taken) {
       return absl::UnavailableError(
-          "no server is attached: `sextant postgres attach` of this release takes the backups");
+          "no server is attached: `sextant postgres attach` takes the backups");
     }
     if (stored.catalog.value().next_backup_id > id + 1) {
       return absl::AbortedError("the base backup has failed: the output of attach says why");

@@ -15,7 +15,7 @@ namespace {
 
 // They also cover the records of the WAL and of the base backups.
 constexpr uint64_t kFirstVersion = 1, kVersionWithGenerations = 2;
-// Begins the settings of a checked backup. Release 0.4.0 takes it for a comment.
+// Begins the settings of a checked backup. PostgreSQL takes it for a comment.
 constexpr std::string_view kCheckedMark = "# Stored by Sextant with checked WAL.\n";
 constexpr uint64_t kLeastWalBetweenBackups = 1 << 30;
 
@@ -95,15 +95,11 @@ bool ReadForksAndBackups(FieldReader* in, Generation* generation) {
 
 std::string EncodeCatalog(const ServerCatalog& catalog) {
   const Generation& current = catalog.current();
-  const bool is_plain =
-      catalog.generations.size() == 1 && current.wal_start == 0 && catalog.fenced_timeline == 0;
   std::string out;
-  PutNumbers(&out, {is_plain ? kFirstVersion : kVersionWithGenerations, current.system_id,
-                    current.major_version, current.segment_bytes, catalog.restored_timeline,
-                    catalog.next_backup_id});
+  PutNumbers(&out, {kVersionWithGenerations, current.system_id, current.major_version,
+                    current.segment_bytes, catalog.restored_timeline, catalog.next_backup_id});
   PutSized(&out, catalog.restore_id);
   PutForksAndBackups(&out, current);
-  if (is_plain) return out;
   PutNumbers(&out, {catalog.fenced_timeline, current.wal_start, catalog.generations.size() - 1});
   for (const Generation& earlier : catalog.generations) {
     if (&earlier == &current) break;

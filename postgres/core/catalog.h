@@ -61,7 +61,6 @@ struct ServerCatalog {
   bool operator==(const ServerCatalog&) const = default;
 };
 
-// Writes the format of release 0.4.0 whenever that can express the catalog.
 std::string EncodeCatalog(const ServerCatalog& catalog);
 absl::StatusOr<ServerCatalog> DecodeCatalog(std::string_view record);
 

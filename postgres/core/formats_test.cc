@@ -68,11 +68,13 @@ TEST(PostgresCatalog, IsDecodedOnlyWhenWholeAndOfAKnownVersion) {
       7, 15, 64, {{2, {1, 9}}}, {{4, 2, 10, 11, 12, absl::FromUnixMicros(13), 14, "s"}}};
   ServerCatalog catalog{{first}, "id", 3, 0, 5};
   // As release 0.4.0 stores it.
+  EXPECT_EQ(
+      *DecodeCatalog(absl::HexStringToBytes("01070f400305026964010201090104020a0b0c0d0e0173")),
+      catalog);
   EXPECT_EQ(absl::BytesToHexString(EncodeCatalog(catalog)),
-            "01070f400305026964010201090104020a0b0c0d0e0173");
+            "02070f400305026964010201090104020a0b0c0d0e0173000000");
   EXPECT_EQ(*DecodeCatalog(EncodeCatalog(catalog)), catalog);
   catalog.current().backups[0].is_checked = true;
-  EXPECT_EQ(EncodeCatalog(catalog)[0], 1);
   BeginGeneration({8, 17, 64}, 20, &catalog);
   catalog.fenced_timeline = 1;
   const std::string record = EncodeCatalog(catalog);

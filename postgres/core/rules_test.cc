@@ -176,7 +176,6 @@ TEST(PostgresBackups, AreKeptForAPeriodByCountAndForTheCurrentTimeline) {
   catalog.current().backups.push_back({5, 1, 900, 901, 55, hour(5)});
   ForgetBefore(first_kept(1, 0), &catalog);
   EXPECT_EQ(catalog.generations.size(), 1);
-  EXPECT_EQ(EncodeCatalog(catalog)[0], 1) << "release 0.4.0 can read it again";
 }
 
 TEST(PostgresBackups, AreDueByWalOrAge) {
