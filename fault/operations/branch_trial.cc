@@ -131,6 +131,15 @@ absl::Status TryBranch(Deployment* deployment, CopyLog* copies, const BranchFaul
         RETURN_IF_ERROR(branch.Check());
         return faults.start_zone();
       }};
+  if (faults.go_back != nullptr) {
+    steps.emplace_back([&]() -> absl::Status {
+      RETURN_IF_ERROR(faults.go_back());
+      RETURN_IF_ERROR(branch.ChangeAtRandom(prng));
+      RETURN_IF_ERROR(parent.ChangeAtRandom(prng));
+      RETURN_IF_ERROR(check());
+      return faults.upgrade();
+    });
+  }
   for (size_t i = steps.size(); i > 1; --i) std::swap(steps[i - 1], steps[prng->Below(i)]);
   // A VACUUM writes every page, and so leaves the copy nothing to do for the later steps.
   steps.insert(steps.begin() + static_cast<ptrdiff_t>(prng->Between(2, steps.size())),

@@ -15,6 +15,8 @@ namespace sextant::fault {
 struct BranchFaults {
   std::function<absl::Status(const std::string&volume)> kill_writer, kill_readers;
   std::function<absl::Status()> kill_zone, start_zone;
+  // These change to the previous release and from it. They are null in a run with only one.
+  std::function<absl::Status()> go_back = {}, upgrade = {};
 };
 
 // The branch is dropped at the end. Its exports join `copies`, which compares the tables of the

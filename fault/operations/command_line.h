@@ -6,6 +6,7 @@
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,6 +25,10 @@ class CommandLine {
 
   // NAME=VALUE, for every later command and for the servers that it starts.
   void Export(std::string variable) { environment_.push_back(std::move(variable)); }
+  // Later commands run this `sextant`. Returns the one before.
+  std::string UseProgram(std::string program) {
+    return std::exchange(program_, std::move(program));
+  }
 
   // The standard output. ABORTED: the exit status is not 0; the message has the command and its
   // standard error. `environment` replaces exported variables of the same names.
@@ -41,7 +46,8 @@ class CommandLine {
  private:
   absl::StatusOr<cli::ProcessId> Start(const Words& arguments, const Words& environment);
 
-  const std::string program_, folder_;
+  std::string program_;
+  const std::string folder_;
   const absl::Duration timeout_;
   Words environment_;
   std::mutex mutex_;  // of the two below

@@ -12,6 +12,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/programs.h"
 #include "local-cluster/security.h"
 
 namespace sextant::fault {
@@ -94,7 +95,11 @@ absl::Status Deployment::Create(const std::string& programs) {
   if (plan_.has_regions) up = Joined(up, {"--regions", "eu,us"});
   if (plan_.has_shards()) up = Joined(up, {"--shards", Text(plan_.shards)});
   if (plan_.protection == Protection::kTls) up.emplace_back("--secure");
-  RETURN_IF_ERROR(sextant_.Output(up, {"SEXTANT_BIN_DIR=" + programs}).status());
+  // An agent is the program that has started it, so the servers alone would not make it an old one.
+  const std::string own = sextant_.UseProgram(programs + "/sextant");
+  has_two_releases_ = own != programs + "/sextant";
+  const Words environment = {"SEXTANT_BIN_DIR=" + programs};
+  RETURN_IF_ERROR(sextant_.Output(up, environment).status());
   client::Access access;
   if (plan_.protection == Protection::kTls) {
     access.tls_ca = cli::AuthorityPath(Path(primary_));
@@ -108,11 +113,34 @@ absl::Status Deployment::Create(const std::string& programs) {
     access.login = std::string(absl::StripAsciiWhitespace(login));
   }
   if (plan_.has_records) {
-    RETURN_IF_ERROR(
-        sextant_.Run({"database", "create", kRawDatabase, "--engine", "raw", "--dir", root()}));
+    const Words create = {"database", "create", kRawDatabase, "--engine", "raw", "--dir", root()};
+    RETURN_IF_ERROR(sextant_.Output(create, environment).status());
   }
+  sextant_.UseProgram(own);
   RETURN_IF_ERROR(client::UseAccess(access));
-  return FindNodes();
+  RETURN_IF_ERROR(FindNodes());
+  return AwaitPrograms(programs);
+}
+
+absl::Status Deployment::ChangePrograms(const std::string& programs) {
+  RETURN_IF_ERROR(sextant_.Run({"cluster", "upgrade", "--to", programs, "--dir", root()}));
+  return AwaitPrograms(programs);
+}
+
+absl::Status Deployment::AwaitPrograms(const std::string& programs) const {
+  if (!has_two_releases_) return absl::OkStatus();
+  return Await([&]() -> absl::Status {
+    for (const Server& server : Servers()) {
+      if (cli::StateOf(server.process) == cli::ProcessState::kStopped) continue;
+      std::error_code error;
+      const std::filesystem::path runs =
+          std::filesystem::read_symlink(cli::ProgramOf(server.process), error);
+      if (error || std::filesystem::equivalent(runs, programs / runs.filename(), error)) continue;
+      return absl::InternalError(
+          Text(server.name, " runs ", runs.string(), ", and not the programs in ", programs));
+    }
+    return absl::OkStatus();
+  });
 }
 
 void Deployment::KillAll() {

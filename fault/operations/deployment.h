@@ -33,8 +33,11 @@ class Deployment : public Harness {
   Deployment(const std::string& folder, const std::string& programs, OperationsPlan plan,
              absl::Duration timeout);
 
-  // Starts it with the servers in `programs`, and gives this process the right to use it.
+  // Starts it with the command and the servers in `programs`, and gives this process the right to
+  // use it.
   absl::Status Create(const std::string& programs);
+  // Upgrades or goes back, and checks that every server and agent runs those programs then.
+  absl::Status ChangePrograms(const std::string& programs);
   // From any thread: kills every server, and starts nothing any more.
   void KillAll();
   // After KillAll: makes the cluster's files outlive this process.
@@ -102,6 +105,7 @@ class Deployment : public Harness {
   }
 
  private:
+  absl::Status AwaitPrograms(const std::string& programs) const;
   static Names NamesIn(const std::string& region, Words nodes);
   virtual std::string DataFolderOf(const std::string& region, const std::string& node) const = 0;
 
@@ -110,6 +114,7 @@ class Deployment : public Harness {
   const absl::Duration timeout_;
   CommandLine sextant_;
   std::string primary_;
+  bool has_two_releases_ = false;
   mutable std::mutex mutex_;  // of what follows
   Words shards_;              // but for shard 0
   Words cut_off_;             // addresses

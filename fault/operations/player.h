@@ -22,8 +22,9 @@ namespace sextant::fault {
 class OperationsPlayer {
  public:
   // `deployment` runs, and has the tables of the load. `programs`: what an upgrade goes to.
+  // `previous`: the programs that it runs, if those are other ones.
   OperationsPlayer(Deployment* deployment, const RunOptions& options, uint64_t seed,
-                   std::string programs);
+                   std::string programs, std::string previous);
 
   // The first operation that fails ends the faults; it is an anomaly of the round.
   Round Play();
@@ -43,6 +44,7 @@ class OperationsPlayer {
   absl::Status Branch(Prng* prng);
   absl::Status KillStaging();
   absl::Status Upgrade();
+  absl::Status GoBack();
   absl::Status Split(Prng* prng);
   absl::Status ChangeUsers();
   absl::Status Grow();
@@ -51,7 +53,8 @@ class OperationsPlayer {
 
   Deployment& deployment_;
   const RunOptions& options_;
-  const std::string programs_;
+  const std::string programs_, previous_;
+  bool is_upgraded_ = false;  // from `previous_`
   Load load_;
   CopyLog copies_;
   Backups backups_;

@@ -31,7 +31,7 @@ struct RunOptions {
   bool has_engine = false;                 // two more clients are an engine on the log service
   bool keeps_cluster = false;              // its data, where all is explained
   std::vector<std::string> storage_flags;  // of every storage node: planted bugs
-  std::string upgrades_from;    // `everything`: folder of the older programs that it begins with
+  std::string upgrades_from;    // `everything`: folder of the previous release's programs
   std::string expected_outage;  // RunLoad: the zone that somebody is going to take away
   std::function<bool()> is_interrupted = [] { return false; };  // RunLoad then cleans up and ends
   // A line for people: live lines, warnings.
