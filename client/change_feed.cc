@@ -192,8 +192,7 @@ absl::Status ChangeFeed::Follow(ChangeTeller& teller) {
       RETURN_IF_ERROR(teller.Pause(complete));
     } else {
       // A promotion leaves a gap. Without one, another history has used the same LSNs. Within a
-      // block epochs prove nothing: a node of release 0.3.0 may name a later one than the
-      // writer's.
+      // block epochs prove nothing, because a failover begins one too.
       const LogRecord& first = commit.records.front();
       if (epoch != 0 && first.lsn == *teller.position() + 1 &&
           !volume::IsSameBlock(VolumeEpoch(epoch), VolumeEpoch(first.epoch))) {

@@ -33,7 +33,7 @@ class ChangeFeed final : private changes::PageSource {
 
   // These from any thread.
   absl::StatusOr<VolumeFacts> Facts();
-  // Empty: the volume cannot have shards, or its node is of release a761f1c or older.
+  // Empty: the volume cannot have shards.
   absl::StatusOr<ShardNodes> ListShards();
   void Cancel();
 

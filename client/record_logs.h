@@ -84,7 +84,7 @@ struct RecordBatch {
   uint64_t end = 0;  // of the log, as the node knew it
   // Identifies these records and all earlier ones. Keep it with any position up to their end.
   std::string history = {};
-  // Of each record's commit. Release 0.4.0 neither stores nor sends them.
+  // Of each record's commit. The records that release 0.4.0 has stored have none.
   std::vector<std::optional<absl::Time>> times = {};
 };
 

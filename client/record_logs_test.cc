@@ -12,6 +12,7 @@
 
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/release_wire.h"
 #include "common/run/thread.h"
 #include "gmock/gmock.h"
 #include "tests/support/await.h"
@@ -257,6 +258,7 @@ class CutOffLogReader : public v1::ComputeService::Service, public v1::LogServic
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
                          v1::ComputeStatus* status) override {
     status->set_node("cut");
+    rpc::TellRelease(status);
     status->set_role("reader");
     status->set_phase(has_stream_ ? "cut-off" : "following");
     if (has_stream_) status->mutable_writer()->set_address(writer_);

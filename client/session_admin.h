@@ -1,6 +1,6 @@
 // The calls that list and kill the sessions of one compute node. They are not installed.
 //
-// UNIMPLEMENTED: the node runs a release without them. The other errors are in sql.proto.
+// Their errors are in sql.proto.
 #pragma once
 
 #include <string>

@@ -192,7 +192,7 @@ absl::StatusOr<std::shared_ptr<ChangeFeed>> ShardLogs::Find(size_t shard, Volume
     ASSIGN_OR_RETURN(const ShardNodes shards, source_.first.ListShards());
     if (shards.empty()) {
       return absl::FailedPreconditionError(
-          "the compute nodes do not name their shards: run `sextant cluster upgrade`");
+          "the compute nodes do not name their shards: start them with --databases");
     }
     const auto nodes = shards.find(shard::NameOfShard(shard));
     if (nodes == shards.end()) continue;

@@ -96,23 +96,20 @@ class Volume {
   // As of a commit's LSN, as long as it happens to be kept. A page's own LSN need not be one.
   absl::StatusOr<Page> ReadPage(uint64_t page, uint64_t read_point);
   // Finds the read point of a moment and holds it. OUT_OF_RANGE: too old, and what the oldest is;
-  // or in the future. UNIMPLEMENTED: the node is of a release that cannot hold read points.
+  // or in the future.
   absl::StatusOr<std::unique_ptr<ReadPoint>> Hold(const Moment& moment = {});
   // Every page as of one moment, in order, to the end of the volume or until `take` returns false.
   // Returns the read point.
   using TakePage = std::function<bool(uint64_t page, std::string_view bytes)>;
   absl::StatusOr<uint64_t> Scan(const Moment& moment, const TakePage& take);
   // Up to `count` pages from `first` on, as of a read point, in one round trip; nothing is
-  // repeated. Ends where `take` returns false, too. UNIMPLEMENTED: the node is of a release that
-  // sends whole volumes only.
+  // repeated. Ends where `take` returns false, too.
   absl::Status ReadPages(uint64_t first, uint64_t count, uint64_t read_point, const TakePage& take);
-  // The same for pages anywhere, in ascending order. A node before 0.7.0 sends a range that begins
-  // with the first of them.
+  // The same for pages anywhere, in ascending order.
   absl::Status ReadListedPages(const std::vector<uint64_t>& pages, uint64_t read_point,
                                const TakePage& take);
   // The pages from `first` on that had been written at a read point, in order, until `take` returns
-  // false. Pages that were never written cost nothing. UNIMPLEMENTED: the node is of a release that
-  // cannot list pages.
+  // false. Pages that were never written cost nothing.
   using TakeWritten = std::function<bool(uint64_t number, const Page& page)>;
   absl::Status ScanWritten(uint64_t first, const ReadPoint& at, const TakeWritten& take);
   // The same without the pages that contain only zeros, as freed ones do.

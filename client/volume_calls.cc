@@ -30,8 +30,7 @@ bool IsRetriable(absl::StatusCode code) {
 absl::Status StatusFrom(const grpc::Status& status, const VolumeNode& node) {
   const absl::Status said = rpc::FromGrpc(status, node.address);
   if (!absl::IsUnimplemented(said)) return said;
-  return absl::UnimplementedError(Text(
-      node.address, ": the node keeps no log, or runs a release that does not support this call"));
+  return absl::UnimplementedError(Text(node.address, ": the node keeps no log"));
 }
 
 }  // namespace

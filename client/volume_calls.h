@@ -38,7 +38,7 @@ struct VolumeNode {
   std::shared_ptr<v1::VolumeService::Stub> stub;
   bool needs_writer = false;  // of its calls
   std::shared_ptr<AppendChannels> append_channels;
-  bool is_physical = false;  // only gRPC can say so, and earlier releases then ignore it
+  bool is_physical = false;  // only gRPC can say so
 };
 
 class VolumeCalls {

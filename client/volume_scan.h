@@ -10,8 +10,7 @@ absl::StatusOr<uint64_t> ScanPages(VolumeCalls* calls, const Moment& moment,
                                    const Volume::TakePage& take);
 
 // Pages from `first` on, up to `count`, as of a read point that is kept, in one call and one
-// attempt. UNIMPLEMENTED: the node is of a release that sends whole volumes only.
-// A node that can do so sends the `listed` pages instead, if there are any.
+// attempt. The node sends the `listed` pages instead, if there are any.
 absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, uint64_t read_point,
                            const Volume::TakePage& take, const std::vector<uint64_t>& listed = {});
 

@@ -95,8 +95,8 @@ TEST_F(VolumeTest, OnlyAConditionOnAChangedPageStopsASecondAttempt) {
 }
 
 TEST_F(VolumeTest, ANodeThatCannotHoldSaysSo) {
-  v1::VolumeService::Service older;  // which knows none of the calls
-  const auto server = rpc::Server::Start({.metrics_listen = ""}, {&older}, nullptr);
+  v1::VolumeService::Service other;  // which knows none of the calls
+  const auto server = rpc::Server::Start({.metrics_listen = ""}, {&other}, nullptr);
   ASSERT_OK(server.status());
   Volume volume({(*server)->address()});
   EXPECT_THAT(volume.Hold(), StatusIs(absl::StatusCode::kUnimplemented));

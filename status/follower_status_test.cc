@@ -32,15 +32,6 @@ TEST(ChangeOutcome, OnlyAnotherSlotShowsThatANodeHasReplacedItself) {
       << "it was finished first";
 }
 
-TEST(ChangeOutcome, AnOlderWriterIsJudgedByTheStateOfTheMember) {
-  const admin::SegmentReplacement wish{.from = "az1-a", .to = "az1-a"};
-  v1::PgProgress pg = StreamingGroup();
-  pg.mutable_members(0)->clear_slot();
-  EXPECT_TRUE(admin::CheckOutcome(pg, wish, false, admin::SlotToReplace(pg, wish.from)).ok());
-  pg.mutable_members(0)->set_state("raising-epoch");
-  EXPECT_FALSE(admin::CheckOutcome(pg, wish, false, admin::SlotToReplace(pg, wish.from)).ok());
-}
-
 TEST(ChangeOutcome, AReplacementByAnotherNodeIsNotTheOneThatWasAskedFor) {
   v1::PgProgress pg = StreamingGroup();
   pg.mutable_members(0)->set_node("az1-d");

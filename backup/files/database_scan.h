@@ -45,8 +45,7 @@ using ReadWritten = std::function<absl::StatusOr<compute::WrittenPages>(PageNo f
 // Gives those to `take` that hold something, until it returns false.
 absl::Status ScanUsedPages(uint64_t page_count, const ReadWritten& read, const TakePage& take);
 // A volume without a database has no pages. OUT_OF_RANGE: the moment is too long ago, or yet to
-// come; UNIMPLEMENTED: the node is of a release that cannot do it; FAILED_PRECONDITION: another
-// engine has pages beside the database (foreign_pages.h).
+// come; FAILED_PRECONDITION: another engine has pages beside the database (foreign_pages.h).
 absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
                                          const TakePages& take);
 

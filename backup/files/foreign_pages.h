@@ -15,11 +15,11 @@ namespace sextant::backup {
 
 absl::Status CheckOnlyDatabase(const page::PageImage& page_one, uint64_t page_count,
                                const ReadWritten& read);
-// Through a compute node. One of a release that cannot list pages passes.
+// Through a compute node.
 absl::Status CheckOnlyDatabase(client::Volume* volume, const client::ReadPoint& at);
 
 // For a tool that is about to overwrite the pages [first, end): gives it those that are written
-// now, until it returns false. A node of a release that cannot list pages gives none.
+// now, until it returns false.
 absl::Status VisitWritten(client::Volume* volume, uint64_t first, uint64_t end,
                           const client::Volume::TakeWritten& visit);
 

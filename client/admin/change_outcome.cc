@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "common/base/text.h"
-#include "common/rpc/status_wire.h"
 
 namespace sextant::admin {
 namespace {
@@ -14,31 +13,21 @@ const v1::MemberProgress* MemberOn(const v1::PgProgress& pg, const std::string& 
   return found == pg.members().end() ? nullptr : &*found;
 }
 
-// Whether the member that was to be replaced is still one.
-bool Stays(const v1::MemberProgress* member, bool is_by_itself, std::optional<uint32_t> slot) {
-  if (member == nullptr) return false;
-  if (slot && member->has_slot()) return member->slot() == *slot;
-  // Without slots, a node has replaced itself only if it has a segment now.
-  return !is_by_itself || (rpc::StateOf(*member) != MemberState::kStreaming &&
-                           rpc::StateOf(*member) != MemberState::kBehind);
-}
-
 }  // namespace
 
 std::optional<uint32_t> SlotToReplace(const v1::PgProgress& pg, const std::string& node) {
   for (const v1::ChangeProgress& change : pg.changes()) {
-    if (change.from() == node && change.has_from_slot()) return change.from_slot();
+    if (change.from() == node) return change.from_slot();
   }
   const v1::MemberProgress* member = MemberOn(pg, node);
-  if (member == nullptr || !member->has_slot()) return std::nullopt;
+  if (member == nullptr) return std::nullopt;
   return member->slot();
 }
 
 absl::Status CheckOutcome(const v1::PgProgress& pg, const SegmentReplacement& wish, bool is_undo,
                           std::optional<uint32_t> slot) {
-  const bool is_by_itself = !is_undo && wish.to == wish.from;
   const v1::MemberProgress* member = MemberOn(pg, wish.from);
-  if (Stays(member, is_by_itself, slot)) {
+  if (member != nullptr && member->slot() == slot.value_or(member->slot())) {
     if (is_undo) return absl::OkStatus();
     return absl::FailedPreconditionError(Text("pg ", wish.pg, ": the change was undone and ",
                                               wish.from, " stays (it is ", member->state(),

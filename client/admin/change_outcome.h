@@ -11,8 +11,7 @@
 
 namespace sextant::admin {
 
-// The slot that a replacement of `node` would take away. Empty: it is no member, or the status is
-// of a release that reports no slots.
+// The slot that a replacement of `node` would take away. Empty: it is no member.
 std::optional<uint32_t> SlotToReplace(const v1::PgProgress& pg, const std::string& node);
 
 // OK if a change that is over has ended as requested, FAILED_PRECONDITION otherwise. `slot`: what

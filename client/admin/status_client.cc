@@ -9,8 +9,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
+#include "common/rpc/release_wire.h"
 #include "common/rpc/status_wire.h"
-#include "common/rpc/storage_wire.h"
 
 namespace sextant::admin {
 namespace {
@@ -91,7 +91,7 @@ std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodesOf(
   auto nodes = StatusesOf(PollNodes(addresses, query, poller));
   for (absl::StatusOr<v1::NodeStatus>& node : nodes) {
     if (!node.ok()) continue;
-    if (absl::Status known = rpc::CheckKnows(*node, volume); !known.ok()) node = std::move(known);
+    if (absl::Status fit = rpc::CheckPeer(*node); !fit.ok()) node = std::move(fit);
   }
   return nodes;
 }

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/text.h"
+#include "common/rpc/release_wire.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
 namespace sextant::admin {
@@ -28,6 +29,7 @@ class NodeWithStatus : private v1::ComputeService::Service {
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
                          v1::ComputeStatus* status) override {
     *status = status_;
+    rpc::TellRelease(status);
     return grpc::Status::OK;
   }
 

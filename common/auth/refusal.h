@@ -7,7 +7,7 @@
 namespace sextant::auth {
 
 // Its code is RESOURCE_EXHAUSTED, like that of a node without room for another session. Only these
-// words tell the two apart, and nodes have sent them since release 0.3.0.
+// words tell the two apart, so they must not change.
 inline constexpr char kTooManyFailedLogins[] = "too many failed logins";
 
 // Neither another attempt nor another node would accept the login.

@@ -8,7 +8,7 @@ namespace sextant::channel {
 namespace {
 
 constexpr uint64_t kIsImage = 1, kHasBaseLsn = 2;
-// In the place of an edit's page and flags. Earlier releases refuse these flags.
+// In the place of an edit's page and flags. No edit has these flags.
 constexpr std::string_view kRecordAppendTag("\0\4", 2);
 constexpr size_t kMaxErrorBytes = 2048;
 static_assert(kMaxUnansweredAppends * (kMaxErrorBytes + 8) <= kMaxPayloadBytes);

@@ -50,7 +50,7 @@ struct FleetFile {
   std::string region;  // of this cluster; empty: there is only one
   std::vector<RegionLocation> other_regions;
   auth::Revocations revoked;
-  std::optional<MemoryShares> memory;  // Agents before release 0.7.0 do not write it.
+  std::optional<MemoryShares> memory;  // A stored file may lack it.
   bool operator==(const FleetFile&) const = default;
 
   // Null if there is none.

@@ -13,8 +13,8 @@ namespace sextant::fleet {
 // `report` is null if no controller is heard. The file is replaced atomically, without a sync.
 absl::Status WritePlacementFile(const std::string& path, const nlohmann::ordered_json& report,
                                 const nlohmann::ordered_json& overview, absl::Time now);
-// The file's object, with the keys `report` and `overview`. An agent of release 0.4.0 writes only
-// the first. An error says why no current file is known.
+// The file's object, with the keys `report` and `overview`. An error says why no current file is
+// known.
 absl::StatusOr<nlohmann::ordered_json> ReadPlacementFile(const std::string& path, absl::Time now);
 
 }  // namespace sextant::fleet

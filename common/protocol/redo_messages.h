@@ -101,9 +101,9 @@ struct FollowDurable {
   Lsn floor;
   // Those above the last one told, ascending; the last is `vdl`, unless it stood still.
   std::vector<DurableStep> steps;
-  // Every commit acknowledged before this time lies at or below `vdl`. Empty: an older writer.
+  // Every commit acknowledged before this time lies at or below `vdl`. Empty: not known.
   std::optional<int64_t> complete_us;
-  // The sender's monotonic clock, and for how long it has had a higher VDL. Older ones send zeros.
+  // The sender's monotonic clock, and for how long it has had a higher VDL.
   int64_t sent_at_us = 0, age_us = 0;
 };
 

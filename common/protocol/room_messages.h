@@ -34,8 +34,7 @@ struct LogBudget {
 // Each volume keeps this much of its newest log on a disk, unless a commit needs the space.
 inline constexpr uint64_t ProtectedLogBytes(uint64_t kept) { return kept / 8; }
 
-// The LSNs above which a volume's log is held, by the kind of holder. A writer of 0.7.0 leaves the
-// first two at 0, so all its holds count as final.
+// The LSNs above which a volume's log is held, by the kind of holder.
 struct HoldStarts {
   Lsn work_from = {};    // Snapshots and copies can begin again.
   Lsn final_from = {};   // A consumer, the archive or a branch would lose that log for good.

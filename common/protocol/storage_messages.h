@@ -42,7 +42,7 @@ struct AppendAck {
   Lsn scl;
   absl::Status status;
   // So many bytes of batches the node still takes before it refuses them for want of room; nullopt:
-  // plenty, or an older node that does not say.
+  // plenty.
   std::optional<uint64_t> room = {};
   MirrorTerm term = {};  // as in SegmentStatus
 };
@@ -85,7 +85,7 @@ struct RepairSources {
 struct EpochProbe {
   SegmentId segment;
   uint64_t round = 0;  // the asker's; comes back with the answer
-  // The asker's own, as a sign that this writer lives; {0}: an older release, which gives none.
+  // The asker's own, as a sign that this writer lives; {0}: it gives none.
   VolumeEpoch writer_epoch = {};
   bool wants_lease = false;
   bool cannot_commit = false;  // The writer lives, but lacks a write quorum of good members.
@@ -100,7 +100,7 @@ struct EpochAnswer {
   // answers no client before it has passed. Zero: it does not.
   absl::Duration lease = {};
   MirrorTerm term = {};                 // as in SegmentStatus
-  std::optional<RoomReport> room = {};  // Older releases do not answer the question.
+  std::optional<RoomReport> room = {};  // if the probe has asked
 };
 
 // As SegmentStatus::may_have_had: nothing says how far the log reached.
@@ -141,11 +141,11 @@ struct SegmentStatus {
   // resent records have closed the gap.
   bool is_damaged = false;
   // The highest LSN that it may have acknowledged and cannot show. Without `is_damaged` its tail is
-  // only in doubt: a crash may have torn it. 0: there is none, or an older release does not say.
+  // only in doubt: a crash may have torn it. 0: there is none.
   Lsn may_have_had = {};
   std::optional<RebuildProgress> rebuild;  // while it is being rebuilt
   // Since a writer of the newest epoch promised here gave its last sign of life, or since the node
-  // started, if that was later; nullopt: an older release, which does not say.
+  // started, if that was later. A node sets it in every status that it sends.
   std::optional<absl::Duration> writer_silence;
   // The same for a writer that could commit. It is empty until any writer has been heard.
   std::optional<absl::Duration> commit_silence = {};
@@ -153,13 +153,12 @@ struct SegmentStatus {
   absl::Duration lease_left = {};
   volume::CopyGoal copy_goal = {};  // the highest that a mirror gave it
   MirrorTerm term = {};             // the highest that a mirror has claimed within `epoch`
-  bool is_term_pending = false;     // no membership of that term has arrived yet
   // It was in a data directory that was copied, and no writer has admitted it yet.
   bool is_copy = false;
-  uint64_t lineage = 0;                    // of its data directory; 0: an older release
+  uint64_t lineage = 0;                    // of its data directory
   std::vector<DirectoryCopy> copies = {};  // of its own directory and those of the other members
   // It rises whenever any copy on the node advances. A node copies its segments in turn, so this is
-  // the sign of life of all that lack something. 0: none has advanced, or an older release.
+  // the sign of life of all that lack something. 0: none has advanced.
   uint64_t repair_steps = 0;
   // It is empty if the segment lacks nothing, or the size of the work is not known yet.
   std::optional<CatchUpProgress> catch_up = {};
@@ -174,12 +173,10 @@ struct NodeStatus {
   std::vector<SegmentStatus> segments;
   DirectoryId directory{};  // that holds them
   uint64_t copy_id = 0;     // identifies this copy of the directory; 0: it is the original
-  bool knows_terms = true;  // false: an older release, which does not fence one mirror for another
   std::vector<std::string> stuck = {};  // the threads and disks that its watchdog finds stuck
   bool is_disk_stuck = false;           // one of those is its disk
   std::optional<uint64_t> room = {};    // as in AppendAck
   absl::Duration late_scrub = {};       // the time of a pass, if that exceeds the scrub's interval
-  bool holds_free_records = false;      // the log of a segment has a record that frees a page
 };
 
 // The answers to a list of claims or creations, in the order of the requests.
@@ -205,6 +202,7 @@ struct CreateSegmentRequest {
 // never merged, since a truncation that its recovery did not finish may rightly be missing from the
 // later one. Of geometry and membership those of the higher epoch stay. INVALID_ARGUMENT: not this
 // volume or group; ABORTED: another content under a known epoch.
+// The claimant answers no client while the leases last that the replies tell of.
 struct RaiseEpochRequest {
   SegmentId segment;
   VolumeEpoch epoch;
@@ -212,10 +210,7 @@ struct RaiseEpochRequest {
   std::vector<volume::Truncation> truncations;   // the whole list that the sender knows
   std::optional<volume::Descriptor> descriptor;  // the volume as the sender knows it
   std::optional<volume::Membership> membership;  // of this protection group
-  // The claimant answers no client while the leases last that the replies tell of. A claim without
-  // it, of an older release, is refused with UNAVAILABLE until they have ended.
-  bool waits_for_leases = true;
-  volume::CopyGoal copy_goal = {};  // the higher one stays
+  volume::CopyGoal copy_goal = {};               // the higher one stays
   // Among mirrors, whose `epoch` and `writer` are equal, a lower term is refused. So is an equal
   // one of another claimant, unless `membership` is of that term.
   MirrorTerm term = {};
@@ -224,7 +219,7 @@ struct RaiseEpochRequest {
   uint64_t admits = 0;  // the segment is no copy any more if its directory has this generation
   bool cannot_commit = false;  // as in EpochProbe
   // The members of the group, without candidates, that take no commits. A node copies the group
-  // first that lacks the most. nullopt: recovery, or an older release.
+  // first that lacks the most. nullopt: recovery.
   std::optional<uint32_t> missing_copies = {};
 };
 
@@ -285,8 +280,7 @@ struct CopyPagesReply {
   Lsn pg_lsn;   // the group's last LSN at or below the read point
   PageNo next;  // where to go on, unless is_last
   bool is_last = true;
-  // These two only size the work, and only the reply for the group's first page has them. Page 0:
-  // an older release.
+  // These two only size the work, and only the reply for the group's first page has them.
   PageNo end = {};               // no page of the group from this one on was written
   double log_bytes_per_lsn = 0;  // on average, in the log that is kept
 };

@@ -111,7 +111,7 @@ void MirrorStart::LogRead(MemberAddress member, const absl::StatusOr<protocol::R
 // If a group still lacks what the volume began with, the copy goes on at the known VDL.
 void MirrorStart::KeepTail() {
   std::vector<Lsn> told = fence().analysis.at_known_vdl;
-  // Segments of an older release keep no goal.
+  // Segments that an older release has stored have no goal.
   for (const auto& [member, status] : answers().fenced) {
     Lsn& tail = told[member.pg.value()];
     if (status.pg_lsn_at_vdl <= fence().known_vdl) tail = std::max(tail, status.pg_lsn_at_vdl);
@@ -159,7 +159,7 @@ std::vector<volume::CopyGoal> MirrorStart::GoalsToKeep() const {
 }
 
 void MirrorStart::AdvanceTruncate(Instant now) {
-  // Even the last answer may come from an older release, which ignores terms.
+  // Even the last answer may show that a member has not taken the term.
   fence().result.is_term_exclusive = terms_.is_exclusive();
   if (!terms_.MustTakeOver(found_.memberships)) return OrdinaryRecovery::AdvanceTruncate(now);
   if (!fence().truncated.IsWriteQuorum()) return;

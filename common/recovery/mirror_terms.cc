@@ -34,13 +34,13 @@ absl::Status MirrorTerms::Choose(VolumeEpoch epoch, const std::vector<volume::Me
   }
   claimed_ = {epoch, is_needed_ ? before.Next() : MirrorTerm()};
   highest_ = std::max(highest_, claimed_);
-  has_met_older_release_ = false;
+  is_term_ignored_ = false;
   return absl::OkStatus();
 }
 
 bool MirrorTerms::Confirms(const protocol::SegmentStatus& status, const volume::Membership& own) {
   Heard(status);
-  has_met_older_release_ |= status.term < term();
+  is_term_ignored_ |= status.term < term();
   if (status.term > term()) return false;
   if (status.membership.epoch <= own.epoch) return true;
   if (term() > MirrorTerm()) {

@@ -29,8 +29,8 @@ class MirrorTerms {
   bool Confirms(const protocol::SegmentStatus& status, const volume::Membership& own);
 
   MirrorTerm term() const { return claimed_.second; }  // 0: the shared claim
-  // The term is this mirror's alone: no member of an older release has answered the claim.
-  bool is_exclusive() const { return term() > MirrorTerm() && !has_met_older_release_; }
+  // The term is this mirror's alone: every member that has answered the claim has taken it.
+  bool is_exclusive() const { return term() > MirrorTerm() && !is_term_ignored_; }
   // The claim has a term, and `found` are not yet the memberships of that term.
   bool MustTakeOver(const std::vector<volume::Membership>& found) const;
 
@@ -40,7 +40,7 @@ class MirrorTerms {
   Claim claimed_;
   Claim highest_;  // that was heard of or claimed
   bool is_needed_ = false;
-  bool has_met_older_release_ = false;
+  bool is_term_ignored_ = false;
 };
 
 }  // namespace sextant::compute

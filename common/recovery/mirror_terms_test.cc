@@ -104,7 +104,7 @@ TEST_F(TermStory, WhatAnEarlierMirrorAppendsUntilTheTakeOverIsFound) {
   EXPECT_EQ(Open({.wants_term = true}).vdl, Lsn(1));
 }
 
-TEST_F(TermStory, WithAMemberOfAnOlderReleaseItOpensAndMayChangeNothing) {
+TEST_F(TermStory, WithAMemberThatIgnoresTermsItOpensAndMayChangeNothing) {
   older_ = 1;
   const RecoveredVolume opened = Open({.wants_term = true});
   EXPECT_EQ(opened.term, MirrorTerm(1));

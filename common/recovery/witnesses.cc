@@ -6,7 +6,7 @@
 namespace sextant::compute {
 
 Testimony TestimonyOf(const protocol::SegmentStatus& status) {
-  // An older release does not say how much its damaged log had.
+  // A damaged log that does not say how much it had may have had anything.
   const bool is_unbounded = status.is_damaged && status.may_have_had == Lsn();
   return {.scl = status.scl,
           .may_have_had = is_unbounded ? protocol::kAnyLsn : status.may_have_had,

@@ -27,7 +27,7 @@ target_compile_definitions(sextant_rpc PRIVATE SEXTANT_VERSION="${PROJECT_VERSIO
 
 sextant_test(rpc_test RPC WHOLE
              SOURCES checked_tls_test.cc config_file_test.cc flags_test.cc logging_test.cc redo_wire_test.cc
-                     server_test.cc status_test.cc storage_wire_test.cc tls_context_test.cc tls_test.cc
+                     release_wire_test.cc server_test.cc status_test.cc storage_wire_test.cc tls_context_test.cc tls_test.cc
              DEPS sextant_http_client sextant_io sextant_rpc sextant_testing)
 sextant_test(rpc_channel_test RPC WHOLE SOURCES channel_test.cc status_poller_test.cc DEPS sextant_rpc sextant_testing)
 sextant_test(rpc_watchdog_test RPC WHOLE SOURCES server_watchdog_test.cc DEPS sextant_rpc sextant_testing)

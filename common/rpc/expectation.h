@@ -29,7 +29,7 @@ inline absl::Status OtherNodeError(const std::string& address, const std::string
       Text(address, ": that node does not answer at this address, but ", other, " does"));
 }
 
-// What a client reports in place of a node of an earlier release, which does not check its role.
+// What a client reports without asking a node that it knows only to read.
 inline absl::Status NotTheWriterError(const std::string& address) {
   return absl::UnavailableError(Text(address, ": this node is not the writer"));
 }

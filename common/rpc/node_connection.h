@@ -1,8 +1,7 @@
 // Connections and calls to the compute node that an address names (common/base/node_address.h).
 //
 // A connection stays with the node that it has reached, and the node's status tells which that is.
-// This works with every release. gRPC may connect anew at any time, so each call names the node
-// too.
+// gRPC may connect anew at any time, so each call names the node too.
 #pragma once
 
 #include <functional>

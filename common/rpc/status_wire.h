@@ -42,8 +42,8 @@ inline bool HasOpenVolume(const v1::ComputeStatus& status) {
 // then is it neither a balancer's nor a forwarded port.
 std::vector<std::string> NodesBehind(const std::string& address, const v1::ComputeStatus& status);
 
-// Why the node withheld its status from this caller; OK if the status is complete. A withheld
-// status holds only what a client needs to find the writer.
+// Why the node withheld its status from this caller, or that its release is too old; otherwise OK.
+// A withheld status holds only what a client needs to find the writer.
 absl::Status RefusalIn(const v1::ComputeStatus& status);
 
 }  // namespace sextant::rpc

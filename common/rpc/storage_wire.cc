@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/release_wire.h"
 
 namespace sextant::rpc {
 namespace {
@@ -314,7 +315,6 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
       absl::ToInt64Milliseconds(absl::Ceil(status.lease_left, absl::Milliseconds(1)))));
   SetCopyGoal(status.copy_goal, out);
   out->set_term(status.term.value());
-  out->set_is_term_pending(status.is_term_pending);
   out->set_is_copy(status.is_copy);
   out->set_lineage(status.lineage);
   SetCopies(status.copies, out);
@@ -371,7 +371,6 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   status.lease_left = ReadLease(in.lease_left_ms());
   ASSIGN_OR_RETURN(status.copy_goal, CopyGoalOf(in.copy_goal()));
   status.term = MirrorTerm(in.term());
-  status.is_term_pending = in.is_term_pending();
   status.is_copy = in.is_copy();
   status.lineage = in.lineage();
   status.copies = CopiesOf(in);
@@ -428,7 +427,7 @@ void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* 
   if (request.descriptor.has_value()) ToProto(*request.descriptor, out->mutable_descriptor_());
   SetMembersAndTruncations(request, previous, request.membership ? &*request.membership : nullptr,
                            out);
-  out->set_waits_for_leases(request.waits_for_leases);
+  TellRelease(out);
   SetCopyGoal(request.copy_goal, out);
   out->set_term(request.term.value());
   out->set_claimant(request.claimant.value());
@@ -445,8 +444,7 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
                                       .writer = WriterId(in.writer()),
                                       .truncations = {},
                                       .descriptor = std::nullopt,
-                                      .membership = std::nullopt,
-                                      .waits_for_leases = in.waits_for_leases()};
+                                      .membership = std::nullopt};
   RETURN_IF_ERROR(TakeMembersAndTruncations(in, previous, in.has_membership(), &request));
   ASSIGN_OR_RETURN(request.copy_goal, CopyGoalOf(in.copy_goal()));
   request.term = MirrorTerm(in.term());

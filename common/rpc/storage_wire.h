@@ -50,9 +50,8 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(
 
 void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out, bool uses_repeats = false);
 absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in);
-// Of the answer to a request for `volume`. UNAVAILABLE: the node cannot keep databases apart.
-absl::Status CheckKnows(const v1::NodeStatus& node, VolumeId volume);
-absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in, VolumeId volume);
+// The same for a node's answer. FAILED_PRECONDITION: its release is too old.
+absl::StatusOr<protocol::NodeStatus> FromPeer(const v1::NodeStatus& in);
 
 void ToProto(const protocol::CreateSegmentRequest& request, v1::CreateSegmentRequest* out);
 absl::StatusOr<protocol::CreateSegmentRequest> FromProto(const v1::CreateSegmentRequest& in);

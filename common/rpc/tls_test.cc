@@ -10,7 +10,6 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/revoked_callers.h"
 #include "common/rpc/server.h"
-#include "common/rpc/status_wire.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "tests/support/await.h"
 #include "tests/support/temporary_folder.h"
@@ -123,20 +122,6 @@ TEST_F(TlsTest, ARevocationEndsTheCallsAndStreamsOfOpenConnections) {
   EXPECT_EQ(Ask(Files(dir_)), "node");
   EXPECT_EQ(Ask({.ca = dir_ + "/ca.pem"}), "user");
   UseRevocations({});
-}
-
-TEST_F(TlsTest, AWithheldStatusIsRecognizedWithoutItsMark) {
-  v1::ComputeStatus status;
-  status.set_role("writer");
-  status.set_phase("open");
-  EXPECT_TRUE(RefusalIn(status).ok()) << "without TLS, nodes withhold nothing";
-  ASSERT_TRUE(UseTls({.ca = dir_ + "/ca.pem"}).ok());
-  EXPECT_THAT(RefusalIn(status).ToString(),
-              HasSubstr("UNAUTHENTICATED: this server requires a login"));
-  UseLogin("Bearer secret");
-  EXPECT_THAT(RefusalIn(status).ToString(), HasSubstr("wrong user or password"));
-  status.set_takes_edges(true);
-  EXPECT_TRUE(RefusalIn(status).ok());
 }
 
 TEST_F(TlsTest, AServersNameMustBeInItsCertificate) {

@@ -51,7 +51,7 @@ class SettingKeeper {
   std::optional<Instant> answers_due_;
   TimelineId timeline_;
   std::vector<volume::Truncation> truncations_;
-  // What the page should hold. The `backup start` of an older release erases it there.
+  // What the page should hold. A stored setting may lack it.
   Lineage lineage_;
   std::optional<ArchiveSetting> setting_;  // as last seen
   Lsn polled_lsn_;                         // of the page

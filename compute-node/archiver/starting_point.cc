@@ -109,7 +109,7 @@ absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
   } else {
     ASSIGN_OR_RETURN(start.is_sparse, NeedsSparseSnapshots(volume));
   }
-  // A release without timelines restores from the newest snapshot, so one must follow each fork.
+  // A snapshot follows each fork, so that the newest one is not that of an abandoned history.
   const ArchiveCatalog all = archive.all();
   const bool is_at_fork = std::ranges::any_of(all.log, [&](const LogChunk& chunk) {
     return chunk.through >

@@ -235,8 +235,7 @@ void Failover::Weigh(Instant now) {
   const StorageAnswers answers = AnswersSince(survey_->began_at);
   survey_->view = StorageView::Of(answers, options_.pinned);
   survey_->could_commit =
-      empty_since_ || HasGoodQuorums(answers, survey_->view, options_.least_room,
-                                     survey_->view.writer_silence < options_.after);
+      empty_since_ || HasGoodQuorums(answers, survey_->view, options_.least_room);
   is_unable_ = !survey_->could_commit && !AwaitsAnswerSince(survey_->began_at);
 }
 

@@ -250,18 +250,6 @@ TEST_F(FailoverTest, AVolumeThatIsBeingMadeIsLeftToWhoMakesIt) {
   EXPECT_THAT(world.claims, IsEmpty());
 }
 
-TEST_F(FailoverTest, StorageNodesOfAnOlderReleaseProveNothing) {
-  for (const char* node : {"az1-a", "az1-b", "az2-a", "az2-b"}) world.storage[node].is_old = true;
-  Watch();
-  world.At("writer").is_up = false;
-  world.RunFor(20'000);
-  EXPECT_THAT(world.claims, IsEmpty());
-  EXPECT_THAT(world.At("reader-1").machine->obstacle(), HasSubstr("az1-a, az1-b, az2-a, az2-b"));
-  world.storage["az1-a"].is_old = false;
-  world.RunFor(5'000);
-  EXPECT_THAT(world.claims, ElementsAre("reader-1")) << "three that say it are a read quorum";
-}
-
 TEST_F(FailoverTest, ANodeThatHasJustLostTheRoleGoesLast) {
   world.At("reader-1").options.has_lost_role = true;
   world.At("writer").is_up = false;

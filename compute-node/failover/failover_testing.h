@@ -29,7 +29,6 @@ class World {
  public:
   struct StorageNode {
     bool is_up = true;
-    bool is_old = false;  // does not say when it heard from a writer
     bool is_stuck = false;
     bool is_full = false;
     int round_trip = kStep;
@@ -185,10 +184,8 @@ class World {
         segment.membership.members.push_back(
             {pg + 1 == pg_count ? last_group[slot] : kNodes[slot], "az"});
       }
-      if (!node.is_old) {
-        segment.writer_silence = absl::Milliseconds(now - node.heard_at);
-        segment.commit_silence = absl::Milliseconds(now - node.able_heard_at);
-      }
+      segment.writer_silence = absl::Milliseconds(now - node.heard_at);
+      segment.commit_silence = absl::Milliseconds(now - node.able_heard_at);
       const auto slot = segment.membership.SlotOf(name);
       if (slot) status.segments.emplace_back(std::move(segment)).slot = *slot;
     }

@@ -17,7 +17,6 @@ class CallBatcherTest : public ::testing::Test {
   using Batcher = CallBatcher<uint64_t>;
   struct Message {
     std::vector<uint64_t> requests;
-    bool is_list = false;
     Done<protocol::SegmentReplies> done;
   };
 
@@ -46,13 +45,13 @@ class CallBatcherTest : public ::testing::Test {
   uint64_t next_ = 1, answered_ = 0, failed_ = 0;
   Batcher batcher_{
       [this](uint64_t request, absl::Duration, const Done<protocol::SegmentStatus>& done) {
-        in_flight_.push_back({{request}, false, [done](const auto& replies) {
+        in_flight_.push_back({{request}, [done](const auto& replies) {
                                 replies.ok() ? done(replies->front()) : done(replies.status());
                               }});
       },
       [this](const std::vector<uint64_t>& requests, absl::Duration,
              Done<protocol::SegmentReplies> done) {
-        in_flight_.push_back({requests, true, std::move(done)});
+        in_flight_.push_back({requests, std::move(done)});
       }};
 };
 
@@ -72,24 +71,6 @@ TEST_F(CallBatcherTest, AFailedListFailsEachOfItsRequests) {
   End(absl::UnavailableError("down"));
   EXPECT_EQ(answered_, 1u);
   EXPECT_EQ(failed_, 9u);
-}
-
-TEST_F(CallBatcherTest, AnOlderNodeGetsALimitedNumberOfSingleCalls) {
-  Call(200);
-  End();
-  End(absl::UnimplementedError("no such method"));
-  while (!in_flight_.empty()) {
-    EXPECT_LE(in_flight_.size(), Batcher::kMaxSingleCalls);
-    EXPECT_FALSE(in_flight_.front().is_list);
-    End();
-  }
-  EXPECT_EQ(answered_, 200u);
-  EXPECT_EQ(failed_, 0u);
-
-  Call(3);
-  End();
-  ASSERT_EQ(in_flight_.size(), 1u);
-  EXPECT_TRUE(in_flight_.front().is_list) << "it may have been upgraded";
 }
 
 }  // namespace

@@ -189,10 +189,7 @@ class GrpcStoragePeer final : public StoragePeer {
       node->control.async()->GetStatus(context, request, response, std::move(answered));
     };
     calls_.Call<v1::GetStatusRequest, v1::NodeStatus, protocol::NodeStatus>(
-        std::move(wire), timeout, std::move(done), start,
-        [volume = options_.volume](const v1::NodeStatus& response) {
-          return rpc::FromProto(response, volume);
-        });
+        std::move(wire), timeout, std::move(done), start, rpc::FromPeer);
   }
 
   void FindChannel(Done<std::string> done) {

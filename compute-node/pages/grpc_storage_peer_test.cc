@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/channel/loop.h"
+#include "common/rpc/release_wire.h"
 #include "common/rpc/server.h"
 #include "common/rpc/storage_wire.h"
 #include "compute-node/pages/redo_link.h"
@@ -63,6 +64,7 @@ class FakeStorageService final : public v1::StorageService::Service {
                          v1::NodeStatus* status) override {
     status->set_node("az1-a");
     status->set_zone("az1");
+    rpc::TellRelease(status);
     status->set_takes_redo_channel(takes_redo_);
     return grpc::Status::OK;
   }

@@ -30,7 +30,7 @@ struct Directory {
   Extent last_extent;       // the highest that was ever used
   Extent first_free;        // a free extent has the number of the next one, and then zeros
   Extent first_to_reclaim;  // the home of a log with trimmed extents
-  // Release 0.4.0 neither reads nor changes what follows.
+  // What follows is zero in what release 0.4.0 has stored.
   VolumeId volume;             // that gave out the last term; a restored volume has another id
   uint64_t term_base = 0;      // is added to the terms of a restored volume
   uint64_t has_retention = 0;  // a log has had one
@@ -95,7 +95,7 @@ struct Head {
   Extent next_to_reclaim;
   Extent next_in_bucket;
   Name name;
-  // Release 0.4.0 neither reads nor changes what follows.
+  // What follows is zero in what release 0.4.0 has stored.
   uint64_t writer = 0;    // of the last run
   uint64_t last_run = 0;  // its number
   uint64_t opener = 0;    // of the last conditional Open, to recognize its repetition
@@ -104,7 +104,7 @@ struct Head {
   uint64_t producer_uses = 0;  // counts their joins and appends
   Times times;
   Retention retention;
-  // Release 0.5.0 neither reads nor changes what follows.
+  // What follows is zero in what release 0.5.0 has stored.
   VolumeId retention_volume;  // for which the retention was set
 };
 

@@ -30,7 +30,8 @@ absl::StatusOr<History> History::Load(LogSpace* space, Extent home, const Head& 
 
 absl::Status History::Continue(LogSpace* space, Extent home, uint64_t writer, Head* head) {
   // One writer can fill a log, delete it and fill the next one of that name, so a run names both.
-  // An odd factor keeps different writers apart, and the token keeps the form that 0.5.0 reads.
+  // An odd factor keeps different writers apart, and the token keeps the form that users have
+  // stored.
   const uint64_t author = writer * (2 * head->id + 1);
   if (author == head->writer) return absl::OkStatus();
   head->writer = author;

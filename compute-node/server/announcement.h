@@ -1,5 +1,5 @@
 // The message by which a compute node tells another one its address. It travels in the metadata of
-// a status request, which an earlier release answers as usual.
+// a status request.
 #pragma once
 
 namespace sextant::server {

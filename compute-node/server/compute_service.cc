@@ -2,6 +2,7 @@
 #include "compute-node/server/compute_service.h"
 
 #include "common/base/status.h"
+#include "common/rpc/release_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
 #include "compute-node/server/announcement.h"
@@ -85,6 +86,7 @@ grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext*
                                                     v1::ComputeStatus* response) {
   TakeAnnouncement(context);
   node_.FillStatus(response, request->has_max_pgs() ? request->max_pgs() : rpc::kAllPgs);
+  rpc::TellRelease(response);
   const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kSeeStatus);
   if (!admitted.ok()) *response = ForStrangers(*response, admitted);
   // Other nodes poll without a login, which must not count as a wrong one.

@@ -45,7 +45,7 @@ TEST(MirrorReport, ACopyStandsStillOnlyWithoutProgress) {
       ProgressWith(no_quorum, {.waited = absl::Hours(1), .copy_pause = absl::Seconds(2)});
   EXPECT_FALSE(copies.stands_still());
   EXPECT_EQ(copies.progress_seconds(), 2);
-  EXPECT_NE(copies.trouble(), "") << "earlier releases would take the region to follow";
+  EXPECT_NE(copies.trouble(), "") << "the region does not follow yet";
   const v1::MirrorProgress still = ProgressWith(no_quorum, {.copy_pause = absl::Minutes(1)});
   EXPECT_TRUE(still.stands_still());
   EXPECT_THAT(still.trouble(), ::testing::HasSubstr("no progress for 60 s: too few members"));

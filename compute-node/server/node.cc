@@ -390,7 +390,6 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   // Two fields, for clients that know no channel with TLS would connect without it.
   status->set_takes_sql_channel(sql_channel_ != nullptr && !rpc::IsTlsOn());
   status->set_takes_sql_channel_by_tls(sql_channel_ != nullptr && rpc::IsTlsOn());
-  status->set_takes_edges(true);
   status->set_is_read_only(flags_.failover.is_read_only);
   const NodeDirectory::Snapshot nodes = nodes_.Get();
   status->set_region(nodes->region);
@@ -421,7 +420,6 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     *status->add_consumers() = std::move(consumer);
   }
   log_service_.FillStatus(status);
-  status->set_archives_shards(true);
   status->set_is_shard(volume_service_.is_shard());
   std::shared_lock lock(role_mutex_);
   status->set_volume(flags_.volume.id.value());

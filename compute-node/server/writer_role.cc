@@ -40,7 +40,7 @@ void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgre
   out->set_behind_seconds(absl::ToDoubleSeconds(status.behind));
   out->set_doing(status.progress.doing);
   out->set_snapshot_trouble(status.progress.trouble);
-  // 0 is left to the releases that do not report it.
+  // 0 would mean that it is not known.
   out->set_request(std::max<uint64_t>(status.setting->request, 1));
   if (status.progress.listed_at) {
     out->set_checked_seconds(absl::ToDoubleSeconds(run::Now() - *status.progress.listed_at));

@@ -104,7 +104,6 @@ std::shared_ptr<LogWatch> LogService::WatchOf(VolumeUse use) {
 }
 
 void LogService::FillStatus(v1::ComputeStatus* status) const {
-  status->set_knows_raw_volumes(true);
   if (auto summary = upkeep_.summary()) *status->mutable_raw() = *std::move(summary);
 }
 

@@ -103,7 +103,7 @@ absl::Status TailStream::SendRecords(std::vector<log::RedoRecord> records,
   uint64_t zeros = 0;
   for (log::RedoRecord& record : records) {
     record.header.epoch = EpochOfWriter(record.header, truncations);
-    // A freed page becomes an image of zeros, which clients of every release can apply.
+    // A freed page becomes an image of zeros, which a client applies like any other.
     if (!is_physical_ && record.header.is_full_image && record.payload.empty()) {
       record.payload.resize(page_bytes);
       zeros += page_bytes;

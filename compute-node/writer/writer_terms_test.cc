@@ -27,8 +27,8 @@ class MirrorRig : public testing::WriterRig {
     writer.MemberUp(testing::At(pg, slot), status);
     Take();
   }
-  absl::Status Replace(const std::string& from = "az3-b", bool knows_terms = true) {
-    const protocol::NodeStatus spare{.node = "az3-c", .zone = "az3", .knows_terms = knows_terms};
+  absl::Status Replace(const std::string& from = "az3-b") {
+    const protocol::NodeStatus spare{.node = "az3-c", .zone = "az3"};
     const absl::Status status = writer.ReplaceMember(PgId(0), from, spare, /*hold=*/false);
     Take();
     return status;
@@ -88,17 +88,6 @@ TEST(MirrorTermsOfWriter, ClaimsCarryTheTermAndTheCopyGoal) {
   EXPECT_EQ(volume::FormatMembershipEpoch(claim.membership->epoch), "5.3.2");
   EXPECT_EQ(claim.term, MirrorTerm(3));
   EXPECT_EQ(claim.copy_goal.vdl, Lsn(40));
-}
-
-TEST(MirrorTermsOfWriter, NodesOfAnOlderReleaseAreRefusedByName) {
-  MirrorRig rig(1);
-  EXPECT_THAT(std::string(rig.Replace("az3-b", /*knows_terms=*/false).message()),
-              ::testing::HasSubstr("storage node az3-c runs a release"));
-  rig.writer.NodeKnowsTerms("az1-a", false);
-  EXPECT_THAT(std::string(rig.Replace().message()),
-              ::testing::HasSubstr("storage node az1-a runs a release"));
-  rig.writer.NodeKnowsTerms("az1-a", true);
-  EXPECT_OK(rig.Replace());
 }
 
 TEST(MirrorTermsOfWriter, ALaterTermFencesByAcknowledgementOrByProbe) {

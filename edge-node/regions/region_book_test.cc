@@ -8,6 +8,7 @@
 #include <string>
 
 #include "client/node_report.h"
+#include "common/rpc/release_wire.h"
 
 namespace sextant::edge {
 namespace {
@@ -28,7 +29,7 @@ TEST(RegionBook, AnEdgeWhoseOwnLoginHasATargetUsesNoNode) {
   v1::ComputeStatus status;
   status.set_role("writer");
   status.set_phase("open");
-  status.set_takes_edges(true);
+  rpc::TellRelease(&status);
   RegionBook book({"a:1"});
   for (const std::string target : {"any", "primary"}) {
     status.set_login_target(target);
@@ -38,12 +39,26 @@ TEST(RegionBook, AnEdgeWhoseOwnLoginHasATargetUsesNoNode) {
   EXPECT_THAT(book.reports().at("a:1").said, testing::HasSubstr("own login has a target"));
 }
 
+TEST(RegionBook, ANodeThatIsTooOldIsNotUsed) {
+  v1::ComputeStatus status;
+  status.set_node("w");
+  status.set_role("writer");
+  status.set_phase("open");
+  RegionBook book({"a:1"});
+  book.Heard(client::ReportOf({"a:1", status}), absl::Milliseconds(1));
+  EXPECT_FALSE(book.EndRound().has_value());
+  EXPECT_THAT(book.reports().at("a:1").said, testing::HasSubstr("node w has a release before"));
+  status.mutable_clock();
+  book.Heard(client::ReportOf({"a:1", status}), absl::Milliseconds(1));
+  EXPECT_TRUE(book.EndRound().has_value()) << "the previous release does not tell its name";
+}
+
 TEST(RegionBook, AfterAPromotionARegionMustShowItsEpochBeforeItGetsReads) {
   const auto gets_reads = [](const char* region, uint64_t epoch, uint64_t newest) {
     v1::ComputeStatus status;
     status.set_region(region);
     status.set_role("reader");
-    status.set_takes_edges(true);
+    rpc::TellRelease(&status);
     status.set_volume(epoch == 0 ? 0 : 9);
     status.set_epoch(epoch);
     RegionBook book({"a:1"});
@@ -67,7 +82,7 @@ TEST(RegionBook, ReadsGoToFollowingReadersThenToTheWriterThenToCutOffReaders) {
     v1::ComputeStatus status;
     status.set_role(role);
     status.set_phase(phase);
-    status.set_takes_edges(true);
+    rpc::TellRelease(&status);
     book.Heard(client::ReportOf({address, status}), absl::Milliseconds(1));
   };
   const auto picks = [&](auth::Target target = auth::Target::kAny) {

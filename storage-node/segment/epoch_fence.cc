@@ -16,8 +16,8 @@ bool BelowEpoch(const volume::Truncation& truncation, VolumeEpoch epoch) {
   return truncation.epoch < epoch;
 }
 
-// Whether the claimant's own truncation covers what earlier writers may have left here. Writers of
-// 2d756be knew no LAL but their own: one with a smaller LAL than the writer before it would leave
+// Whether the claimant's own truncation covers what earlier writers may have left here. A faulty
+// writer that truncated by a smaller LAL than the writer before it had would leave
 // that one's records, and give their LSNs out again.
 absl::Status CheckReach(const std::vector<volume::Truncation>& truncations, VolumeEpoch claimed) {
   const volume::Truncation& own = truncations.back();

@@ -46,7 +46,6 @@ class LogExtent {
 
   LogPosition first() const { return first_; }
   uint64_t bytes() const { return bytes_; }
-  bool frees_pages() const { return frees_ > 0; }
 
  private:
   struct Stored {

@@ -93,7 +93,7 @@ TEST_F(SegmentTerms, ANewEpochBeginsWithoutATerm) {
   const auto promoted = Answer(testing::Raise(3, 30));
   ASSERT_OK(promoted.status());
   EXPECT_EQ(promoted->term, MirrorTerm());
-  EXPECT_FALSE(promoted->is_term_pending);
+  EXPECT_EQ(rig_.disk.state.pending_term, MirrorTerm());
 }
 
 TEST_F(SegmentTerms, TheStateHasItsEarlierFormatAgainOnceTheMembersAreTakenOver) {

@@ -408,35 +408,16 @@ TEST_F(StorageNodeTest, SaysSinceWhenNoWriterOfTheNewestEpochWasHeard) {
   is_heard([&] { ASSERT_OK(Raise(node_.get(), kSegment, ++epoch)); });
 }
 
-TEST_F(StorageNodeTest, AClaimantLearnsOfLeasesAndAnOlderOneIsRefusedMeanwhile) {
+TEST_F(StorageNodeTest, ASuccessorIsToldOfTheLongestLease) {
   StartWithSegments();
   ASSERT_OK(Raise(node_.get(), kSegment, 3));
   const protocol::EpochProbe probe{
       .segment = kSegment, .round = 1, .writer_epoch = VolumeEpoch(3), .wants_lease = true};
   EXPECT_GT(node_->AnswerProbe(probe).lease, absl::ZeroDuration());
-  const auto claim = [this](uint64_t epoch, bool waits_for_leases) {
-    std::promise<absl::StatusOr<protocol::SegmentStatus>> reply;
-    node_->RaiseEpoch({.segment = kSegment,
-                       .epoch = VolumeEpoch(epoch),
-                       .writer = WriterId(epoch),
-                       .waits_for_leases = waits_for_leases},
-                      [&](auto status) { reply.set_value(std::move(status)); });
-    return reply.get_future().get();
-  };
-  EXPECT_THAT(claim(4, /*waits_for_leases=*/false), StatusIs(absl::StatusCode::kUnavailable));
-  EXPECT_EQ(node_->AnswerProbe(probe).lease, absl::ZeroDuration()) << "it has to come through";
-  while (!claim(4, /*waits_for_leases=*/false).ok()) std::this_thread::yield();
-  EXPECT_EQ(node_->AnswerProbe(probe).lease, absl::ZeroDuration()) << "of a writer that is no more";
-}
-
-TEST_F(StorageNodeTest, ASuccessorIsToldOfTheLongestLease) {
-  StartWithSegments();
-  ASSERT_OK(Raise(node_.get(), kSegment, 3));
-  node_->AnswerProbe(
-      {.segment = kSegment, .round = 1, .writer_epoch = VolumeEpoch(3), .wants_lease = true});
   const auto status = Raise(node_.get(), kSegment, 4);
   ASSERT_OK(status);
   EXPECT_GT(status->lease_left, absl::ZeroDuration());
+  EXPECT_EQ(node_->AnswerProbe(probe).lease, absl::ZeroDuration()) << "of a writer that is no more";
 }
 
 TEST_F(StorageNodeTest, CreatingIsIdempotentAndExact) {

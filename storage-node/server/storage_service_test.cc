@@ -12,6 +12,7 @@
 #include <mutex>
 #include <set>
 
+#include "common/base/release.h"
 #include "common/channel/loop.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/channel.h"
@@ -308,6 +309,7 @@ TEST_F(StorageServiceTest, StatusCreateAndRaise) {
   v1::NodeStatus status;
   ASSERT_OK(Invoke(&v1::StorageService::Stub::GetStatus, v1::GetStatusRequest(), &status));
   EXPECT_EQ(status.node(), "az1-a");
+  EXPECT_EQ(status.release(), kThisRelease);
   EXPECT_EQ(status.segments_size(), 1);
 
   v1::CreateSegmentRequest create;
@@ -328,6 +330,26 @@ TEST_F(StorageServiceTest, StatusCreateAndRaise) {
   raise.mutable_segment()->set_pg(9);
   EXPECT_THAT(Invoke(&v1::StorageService::Stub::RaiseEpoch, raise, &segment),
               ::sextant::testing::StatusIs(absl::StatusCode::kNotFound));
+}
+
+TEST_F(StorageServiceTest, TheClaimOfAWriterThatIsTooOldChangesNothing) {
+  v1::RaiseEpochsRequest list;
+  v1::RaiseEpochRequest& claim = *list.add_requests();
+  rpc::ToProto(
+      protocol::RaiseEpochRequest{
+          .segment = kSegment, .epoch = VolumeEpoch(2), .writer = WriterId(5)},
+      &claim);
+  claim.clear_release();
+  claim.clear_waits_for_leases();
+  v1::SegmentStatus segment;
+  v1::SegmentReplies replies;
+  EXPECT_THAT(Invoke(&v1::StorageService::Stub::RaiseEpoch, claim, &segment).ToString(),
+              HasSubstr("the writer has a release before"));
+  EXPECT_THAT(Invoke(&v1::StorageService::Stub::RaiseEpochs, list, &replies).ToString(),
+              HasSubstr("the writer has a release before"));
+  EXPECT_EQ(node_->AnswerProbe({.segment = kSegment}).epoch, VolumeEpoch(1));
+  claim.set_waits_for_leases(true);  // as the previous release sends it
+  EXPECT_OK(Invoke(&v1::StorageService::Stub::RaiseEpoch, claim, &segment));
 }
 
 TEST_F(StorageServiceTest, StoppingEndsStreams) {

@@ -15,6 +15,7 @@
 
 #include "client/session.h"
 #include "common/auth/certificate.h"
+#include "common/rpc/release_wire.h"
 #include "common/rpc/server.h"
 #include "common/rpc/tls.h"
 #include "compute-node/service/sql_channel.h"
@@ -94,7 +95,7 @@ class FakeNode : public v1::ComputeService::Service {
     status->set_epoch(epoch_);
     status->set_takes_sql_channel(has_channel_ && !rpc::IsTlsOn());
     status->set_takes_sql_channel_by_tls(has_channel_ && rpc::IsTlsOn());
-    status->set_takes_edges(true);
+    rpc::TellRelease(status);
     status->set_vdl(volume_.vdl().value());
     return grpc::Status::OK;
   }

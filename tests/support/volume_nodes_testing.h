@@ -13,6 +13,7 @@
 
 #include "client/volume.h"
 #include "common/channel/sockets.h"
+#include "common/rpc/release_wire.h"
 #include "common/rpc/server.h"
 #include "compute-node/service/append_channel.h"
 #include "compute-node/service/log_service.h"
@@ -75,6 +76,7 @@ class LogNode : public v1::ComputeService::Service {
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
                          v1::ComputeStatus* status) override {
     status->set_node(name_);
+    rpc::TellRelease(status);
     status->set_phase("open");
     std::lock_guard lock(mutex_);
     status->set_role(role_);

@@ -81,7 +81,7 @@ def error_of(code: int, message: str) -> Error:
 
 def error_of_call(failure: grpc.RpcError, address: str) -> Error:
     if failure.code() == grpc.StatusCode.UNIMPLEMENTED:
-        return InvalidArgument(f"{address} does not offer this call: it is an edge, or runs an earlier release")
+        return InvalidArgument(f"{address} does not offer this call: it may be an edge")
     return error_of(failure.code().value[0], f"{address}: {failure.details()}")
 
 

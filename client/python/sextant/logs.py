@@ -20,7 +20,7 @@ class _Record(NamedTuple):
 
 class Record(_Record):
     history: bytes = b""  # identifies it and all earlier records: keep it with `position + 1`
-    time: float | None = None  # the Unix time of its commit; release 0.4.0 has none
+    time: float | None = None  # the Unix time of its commit; None if release 0.4.0 has stored it
 
 
 class _RecordBatch(NamedTuple):
@@ -120,9 +120,6 @@ class RecordLogs(Client):
         for answer in self._calls.stream("LogService/Read", request, log_pb2.ReadLogRecordsResponse):
             if answer.HasField("diverged_at"):
                 raise diverged(log, answer.diverged_at)
-            if not answer.history and any(map(request.HasField, ("since_us", "last", "timeout_ms"))):
-                raise InvalidArgument("the node's release cannot read from a time, from the end or with a timeout: "
-                                      "upgrade it")
             request.history = answer.history
             if not follow:
                 stop = min(stop, answer.end)

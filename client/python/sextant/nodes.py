@@ -151,6 +151,9 @@ class Nodes:
             said[node.address] = f"unreachable: {hint if is_handshake else call.details()}"
             return None
         status = call.result()
+        if not status.HasField("clock") and not status.HasField("refusal"):  # as in common/rpc/release_wire.h
+            raise InvalidArgument(f"{node.address} has a release before 0.8.0, which this client cannot use: "
+                                  "upgrade the cluster")
         database = status.database or "main"
         if self._database and database != self._database:
             raise InvalidArgument(f"{node.address} serves the database {database}, not {self._database}")

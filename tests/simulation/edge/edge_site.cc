@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/node_report.h"
+#include "common/rpc/release_wire.h"
 
 namespace sextant::simulation {
 namespace {
@@ -71,7 +72,7 @@ void EdgeSite::Measure(const std::string& name) {
         process_, door.process, plan_.patience,
         [describe = door.describe](const auto& answer) { answer(describe()); },
         [this, name, address = address, asked_at](absl::StatusOr<v1::ComputeStatus> status) {
-          if (status.ok()) status->set_takes_edges(true);
+          if (status.ok()) rpc::TellRelease(&*status);
           Region& region = regions_.at(name);
           region.book.Heard(client::ReportOf({address, status}), sim_.loop.now() - asked_at);
           if (--region.unheard == 0) EndRound(name);

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/rpc/region_wire.h"
+#include "common/rpc/release_wire.h"
 #include "tests/simulation/compute/left_cache.h"
 #include "tests/simulation/network/await_call.h"
 
@@ -264,7 +265,7 @@ v1::ComputeStatus RegionNode::Status() const {
   status.set_region(kRegionNames[region_]);
   status.set_role(running_->mirror != nullptr ? "mirror" : "writer");
   status.set_phase("waiting");
-  status.set_takes_edges(true);
+  rpc::TellRelease(&status);
   if (const compute::WriterVolume* volume = served(); volume != nullptr) {
     status.set_phase("open");
     status.set_volume(volume->volume().value());
