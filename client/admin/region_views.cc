@@ -32,7 +32,8 @@ void MarkOutdated(RegionViews* views) {
 void AddToViews(const std::string& address, const v1::ComputeStatus& status, RegionViews* views) {
   RegionView& view = (*views)[status.region()];
   view.name = status.region();
-  if (view.address.empty() || FindWriter({{view.address, view.status}, {address, status}}) == 1) {
+  const size_t leader = FindWriter({{view.address, view.status}, {address, status}});
+  if (view.address.empty() || leader == 1) {
     view.address = address;
     view.status = status;
   }
