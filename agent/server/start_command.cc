@@ -30,6 +30,7 @@
 #include "common/rpc/server_watchdog.h"
 #include "common/rpc/tls_context.h"
 #include "local-cluster/local_cluster.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::fleet {
 namespace {
@@ -179,6 +180,7 @@ absl::Status RunAgent(MachineSetup setup, char** argv) {
   setup.flags.log.node = machine.name();
   RETURN_IF_ERROR(rpc::SetUpLogging(setup.flags.log));
   ASSIGN_OR_RETURN(const cli::Binaries programs, cli::FindBinaries(machine.programs()));
+  RETURN_IF_ERROR(cli::CheckReleaseOf(programs));
   std::error_code error;
   if (!machine.programs().empty() &&
       !std::filesystem::equivalent("/proc/self/exe", programs.folder + "/sextant", error)) {
