@@ -101,10 +101,8 @@ void UseNoCase(Table* table, std::string* warning) {
     if (!HasUnicode(column.collation)) continue;
     column.collation = "NOCASE";
     *warning =
-        "the table has the collation utf8mb4_nocase_ci, which knows only ASCII letters. When no "
-        "node "
-        "runs an earlier release, run `sextant database set mysql_semantics=on` again for MySQL's "
-        "collations";
+        "the table has the collation utf8mb4_nocase_ci, which knows only ASCII letters. Run "
+        "`sextant database set mysql_semantics=on` again for MySQL's collations";
   }
   for (Index& index : table->indexes) {
     for (KeyPart& part : index.parts) {

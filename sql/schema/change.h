@@ -19,7 +19,7 @@
 namespace sextant::schema {
 
 // A row of the settings table, which is written whenever mysql_semantics is set. A database that
-// lacks it was set up by an earlier release, whose programs may still serve it.
+// lacks it was set up by an earlier release, and its new tables match the stored ones.
 inline constexpr char kUnicodeMark[] = "mysql_collations";
 
 class Change {

@@ -1,9 +1,8 @@
 // How a store on disk keeps Descriptor::confirmed_by of group 0's segment. Core.
 //
-// A stored state has no place for it, and a new field would keep the release before from opening
-// the directory, which `sextant cluster upgrade --back` needs. So it stands in a state of its own:
-// the remains of a segment of a group that no volume has. Older releases carry that along and never
-// look at it. What it says of a geometry stays true whatever they write meanwhile.
+// The format of a stored state has no place for it, so it stands in a state of its own: the remains
+// of a segment of a group that no volume has. A release that did not know it may have written to
+// the directory since, but what it says of a geometry stays true.
 #pragma once
 
 #include <vector>
