@@ -47,7 +47,7 @@ def give(path: pathlib.Path) -> None:
 class Postgres:
     """A server in a sandbox. It listens on a Unix socket there, and trusts everybody."""
 
-    def __init__(self, sandbox: harness.Sandbox, add_cleanup: Callable[[Callable[[], object]], None],
+    def __init__(self, sandbox: harness.Sandbox, add_cleanup: Callable[[Callable[[], object]], object],
                  name: str) -> None:
         sandbox.folder.chmod(0o755)
         self.home = sandbox.folder / name
