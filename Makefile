@@ -50,7 +50,7 @@ docs: setup build ## Generates the reference of commands and flags from --help
 setup: ## Installs the Debian packages for tests and linters too (needs root or sudo if one is missing)
 	@deploy/install-deps.sh
 
-clean: ## Removes what was built, except the earlier releases
+clean: ## Removes what was built, except the previous release
 	! test -d build || find build/ -mindepth 1 -maxdepth 1 ! -name releases -exec rm -rf {} +
 
 help: ## Shows this list
@@ -94,8 +94,8 @@ test-sweep: ## Simulates 5,000 fresh seeds, which must also meet every rare situ
 	@$(MAKE) --no-print-directory build TARGETS=sextant-simulator
 	@$(BUILD)/bin/sextant-simulator --fresh 5000 --jobs $(JOBS) --keep-going
 
-test-statements: setup build ## Compares results and costs of ordinary statements with the newest release, or with BASELINE=9a2ea49
-	@tests/statements/compare.py $(BUILD)/bin $(if $(BASELINE),--baseline $(BASELINE))
+test-statements: setup build ## Compares results and costs of ordinary statements with the previous release
+	@tests/statements/compare.py $(BUILD)/bin
 
 test-libraries: build-all ## Runs the tests of isolation, the client and the programs with conda-forge's current libraries
 	@tests/package/newest_sqlite_test.sh $(BUILD)
@@ -162,9 +162,8 @@ package: ## Makes Debian packages of the servers, the command and the client lib
 	@cpack --config $(BUILD)/CPackConfig.cmake -B $(BUILD)/package >$(BUILD)/package.log || { cat $(BUILD)/package.log; exit 1; }
 	@ls -sh $(BUILD)/package/*.deb
 
-releases: ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
-	@deploy/install-deps.sh --releases
-	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)
+releases: setup ## Builds the previous release from its commit, for the tests of upgrades
+	@tests/fixtures/make_releases.py --jobs $(JOBS)
 
 test-release: ## Runs the checks of a release that are due; LAST_FEATURE=COMMIT keeps passes across fixes, PARTS=tsan repeats one, PARTS=list shows all
 	@tests/schedule/release_check.py $(if $(LAST_FEATURE),--last-feature $(LAST_FEATURE)) $(PARTS)

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Brings deploy/docker-compose.yml up as a project of its own, and uses it as the README and the manual say: zones fail under load,
 # a mariadb shell outlives the writer, the archive is restored, a zone grows, and the database is split. Then it empties
-# the volumes, adopts those of release 0.3.0, upgrades release 0.4.0, and runs binlog mode. Needs the image sextant:local
-# (make image). SEXTANT_RELEASES is the absolute path of the releases (default: build/releases). Non-zero on any surprise.
+# the volumes, adopts the stored ones of release 0.3.0, upgrades the previous release, and runs binlog mode. Needs the image
+# sextant:local (make image). SEXTANT_RELEASES is the absolute path of the releases (default: build/releases). Non-zero on
+# any surprise.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -290,43 +291,39 @@ docker logs "$(container init)" 2>&1 | grep "disks are mounted" || fail "init do
 ! sql "SELECT 1" 2>/dev/null || fail "there is a database"
 take_down
 
-# The image $COMPOSE_PROJECT_NAME gets the programs of a release where they are at hand, and else the present ones.
-build_release_image() { # commit
-  printf 'FROM %s\n' "$image" >"$scratch/Dockerfile"
-  if [[ -e $releases/$1/bin.tar.zst ]]; then
-    mkdir -p "$scratch/release"
-    tar -xf "$releases/$1/bin.tar.zst" -C "$scratch/release" --transform 's|.*/||'
-    echo "COPY release/sextant* /usr/local/bin/" >>"$scratch/Dockerfile"
-  fi
-  docker image rm "$COMPOSE_PROJECT_NAME" >/dev/null 2>&1 || true
-  quietly docker build -t "$COMPOSE_PROJECT_NAME" "$scratch"
-}
-
 say "the volumes of release 0.3.0 open, with their users and certificates"
 set_internal false
-build_release_image a761f1c
-SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME quietly "${compose[@]}" -f ../tests/deploy/docker-compose-0.3.0.yml up -d --no-build
-released() { inside writer sextant "$@" --endpoints writer:7200; }
-await "released cluster" released sql -e "CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY, v TEXT)"
-released sql -e "INSERT INTO t VALUES (1, 'released')"
-login=$(released user add app --role writer 2>/dev/null | last)
-inside writer cat /tls/ca.pem >"$authority"
+fixture=../tests/fixtures/0.3.0-compose.tar.zst mounts=()
+for volume in tls az{1,2,3}-{a,b}; do mounts+=(-v "${COMPOSE_PROJECT_NAME}_$volume:/stored/$volume"); done
+quietly compose up --no-start --no-build
+zstd -dc "$fixture" | docker run --rm -i --network none --user root "${mounts[@]}" "$image" \
+  sh -c 'tar -x -C /stored && chown -R sextant /stored'
+login=$(tar -xOf "$fixture" app.login)
+tar -xOf "$fixture" tls/ca.pem >"$authority"
 up
 expect "rows" 1,2 "$(mariadb_shell -e "INSERT INTO t VALUES (2, 'adopted'); $rows")"
-expect "rows by the name reader-1" 1,2 "$(inside edge env SEXTANT_LOGIN="$login" \
-  sextant sql --connect-timeout-ms 30000 --endpoints reader-1:7200 --tls-ca /tls/ca.pem --mode csv -e "$rows" | last)"
+await "rows by gRPC" prints 1,2 by_grpc "$(port grpc 7210)" "$rows"
 await "whole cluster" has_all_nodes
 await "restore of the adopted database" prints 1,2 restored
 take_down
 
-say "a cluster of release 0.4.0 is upgraded zone by zone"
+read -r commit version < <(tail -n 1 ../tests/fixtures/versions.txt)
+say "a cluster of release $version is upgraded zone by zone"
 set_internal true
-build_release_image f540fe2
+# The image gets the programs of that release where they are at hand, and else keeps the present ones.
+printf 'FROM %s\n' "$image" >"$scratch/Dockerfile"
+if [[ -e $releases/$commit/bin.tar.zst ]]; then
+  mkdir "$scratch/release"
+  tar -xf "$releases/$commit/bin.tar.zst" -C "$scratch/release"
+  echo "COPY release/ /usr/local/" >>"$scratch/Dockerfile"
+fi
+quietly docker build -t "$COMPOSE_PROJECT_NAME" "$scratch"
 SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME up
 await "whole cluster" has_all_nodes
 sql "CREATE TABLE t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (0)"
 is_upgraded() { # zone
-  sextant node list | awk -v zone="$1" '$2 == zone && $3 == "up" && $4 != "0.4.0"' | grep . && has_all_nodes
+  sextant node list | awk -v zone="$1" -v old="$version" '$2 == zone && $3 == "up" && $4 != old' | grep . &&
+    has_all_nodes
 }
 for zone in 1 2 3; do
   up --no-deps "az$zone"

@@ -11,7 +11,6 @@
 #   deploy/install-deps.sh --ci        the same as --compat, and the programs without which some tests skip
 #   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (libFuzzer)
 #   deploy/install-deps.sh --sanitizers  what `make test-sanitizers` needs on top of everything
-#   deploy/install-deps.sh --releases  the compilers of earlier releases on top of everything, for `make releases`
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
 # Safe to run again: with everything in place it asks dpkg once and ends. Needs root, or sudo.
@@ -74,13 +73,12 @@ case "$option" in
   --runtime) packages=("${runtime[@]}") ;;
   --fuzz) packages+=("${clang[@]}") ;;
   --sanitizers) packages+=("${clang[@]}" dpkg-dev tcl) ;; # The last two build SQLite from its source.
-  --releases) packages+=(clang-19 g++) ;;
   --peers) packages+=("${peers[@]}") ;;
   --compat) packages+=("${compat[@]}") ;;
   --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;
   --ci) packages+=("${compat[@]}" "${optional[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--build | --runtime | --fuzz | --sanitizers | --releases | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--build | --runtime | --fuzz | --sanitizers | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
 esac
 
 is_known_debian() { [[ "${VERSION_CODENAME:-}" =~ ^(bookworm|trixie)$ ]]; }

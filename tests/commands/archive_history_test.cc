@@ -221,7 +221,7 @@ TEST_P(ReleasedArchiveTest, GoesOnAcrossAnUpgradeAndBack) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedArchiveTest,
-                         ::testing::ValuesIn(sextant::testing::Releases("sextant backup start")),
+                         ::testing::ValuesIn(sextant::testing::Releases()),
                          sextant::testing::NameOfRelease);
 
 }  // namespace

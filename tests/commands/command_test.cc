@@ -46,6 +46,7 @@ class LateWriter : public v1::ComputeService::Service {
     if (!was_asked_.exchange(true)) {
       EXPECT_TRUE(sextant::testing::Await([context] { return context->IsCancelled(); }));
     }
+    status->mutable_clock();
     status->set_role("writer");
     status->set_phase("open");
     status->mutable_named_consumers()->add_consumers()->set_name("warehouse");

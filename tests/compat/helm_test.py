@@ -6,9 +6,8 @@ import shutil
 
 import yaml
 
-from harness import ROOT, Case, Sandbox, main, outside, run, sextant
+from harness import ROOT, Case, Sandbox, main, outside, releases, run, sextant
 
-RELEASE = "4d73892"
 # Each has the words that the error must contain.
 WRONG = {
     "storageclass: fast": "storageclass",
@@ -104,7 +103,7 @@ class HelmTest(Case):
 
     def test_right_values_of_the_release_give_the_same_objects(self):
         folder = Sandbox(self.addCleanup).folder
-        run("git", "-C", ROOT, "archive", "--output", folder / "chart.tar", RELEASE + ":deploy/helm")
+        run("git", "-C", ROOT, "archive", "--output", folder / "chart.tar", f"{releases.PREVIOUS}:deploy/helm")
         shutil.unpack_archive(folder / "chart.tar", folder / "old")
         shutil.copytree(ROOT / "deploy/helm", folder / "new")
         for values in RIGHT:

@@ -6,7 +6,7 @@ import signal
 
 import harness
 import postgres_servers
-from postgres_cases import histories, restores, setups, takeovers
+from postgres_cases import histories, restores, setups, stored, takeovers
 from postgres_cases.base import Case
 
 LEDGER_CLIENTS = 3
@@ -85,6 +85,10 @@ class FaultTest(Case):
 
 class SecureClusterTest(histories.Histories, restores.Restores, setups.Setups, takeovers.Takeovers):
     """The subjects form one class, because each class starts a cluster."""
+
+
+class StoredLogsTest(stored.StoredLogs):
+    """Each case imports its logs into a cluster of its own."""
 
 
 if __name__ == "__main__":

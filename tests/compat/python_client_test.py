@@ -61,7 +61,7 @@ class SearchTest(unittest.TestCase):
         def ask(address, answers):
             call = mock.Mock()
             call.code.return_value = sextant.nodes.grpc.StatusCode.OK
-            call.result.return_value = sextant.nodes.compute_pb2.ComputeStatus(**shown[address])
+            call.result.return_value = sextant.nodes.compute_pb2.ComputeStatus(clock={}, **shown[address])
             answers.put((sextant.nodes.Node(address, None), call))
             return call
 

@@ -8,7 +8,7 @@ sextant_test(fault_scenarios_test RPC USES load LABELS integration
              SOURCES everything_test.cc fault_command_test.cc file_damage_test.cc planted_bug_test.cc scenarios_test.cc
                      fault_load_test.cc ../integration/command.cc ../integration/sql_client.cc
              DEPS sextant_fault_testing nlohmann_json::nlohmann_json)
-sextant_cases(fault_scenarios_test USES machine MATCHING EverythingTest.AllFeaturesWork)
+sextant_cases(fault_scenarios_test USES machine MATCHING AllFeaturesWork)
 sextant_cases(fault_scenarios_test LONG MATCHING AllFeaturesWork ShardFaultsTest MachineChangesTest BranchFaultsTest
               RecordFaultsTest FileDamageTest OutageTest
               "PlantedBugTest.(AckBeforeSyncIsSeenInAPowerCut|AVolume|Answers)" "FaultLoadTest.(ItWorks|Deletes)"

@@ -11,18 +11,20 @@
 #include "fault/scenario/operations.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/command.h"
+#include "tests/support/releases.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {
 
-void ExpectExplained(const char* scenario, uint64_t seed, const fault::OperationsPlan& plan) {
+void ExpectExplained(const char* scenario, uint64_t seed, const fault::OperationsPlan& plan,
+                     const std::string& flags = "") {
   const ScopedFailover failover(Failover::kShipped);
   TemporaryFolder folder;
   const std::string directory = folder.path() + "/run";
   const CommandResult run =
       RunCommand(Text(kPatientVerdict, " ", BinaryPath("sextant"), " fault run ", scenario,
-                      " --seed ", seed, " --dir ", directory));
+                      " --seed ", seed, " --dir ", directory, flags));
   if (run.exit_code != 0) folder.Keep();
   ASSERT_EQ(run.exit_code, 0) << run.output << run.errors;
   const auto result = nlohmann::json::parse(std::ifstream(directory + "/result.json"));
@@ -56,6 +58,24 @@ TEST(EverythingTest, AllFeaturesWorkWithShards) {
   ASSERT_TRUE(fault::DrawOperations(16).has_records);
   ExpectExplained(fault::kEverything, seed, fault::DrawOperations(seed));
 }
+
+using EverythingUpgradeTest = ::testing::TestWithParam<uint64_t>;
+
+TEST_P(EverythingUpgradeTest, AllFeaturesWorkFromThePreviousRelease) {
+  SKIP_WITHOUT_RELEASE(PreviousRelease());
+  const TemporaryFolder release;
+  const CommandResult unpacked = RunCommand(
+      Text("tar -C ", release.path(), " -xf ", ReleaseFolder(PreviousRelease()), "/bin.tar.zst"));
+  ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
+  ExpectExplained(fault::kEverything, GetParam(), fault::DrawOperations(GetParam()),
+                  Text(" --upgrade-from ", release.path(), "/bin"));
+}
+
+// Seed 2 has agents and a branch, 4 a branch and record logs, 6 agents with shards and record logs,
+// and 8 shards alone.
+INSTANTIATE_TEST_SUITE_P(Seeds, EverythingUpgradeTest,
+                         ::testing::Values(uint64_t{2}, uint64_t{4}, uint64_t{6}, uint64_t{8}),
+                         ::testing::PrintToStringParamName());
 
 TEST(ShardFaultsTest, MoneyMovesThroughKillsAndASplit) {
   ExpectExplainedWithPowerLoss(fault::kShards, fault::DrawShardFaults);

@@ -1,7 +1,6 @@
 """Runs the commands of the manual as they are printed."""
 
 import re
-import shutil
 import textwrap
 from pathlib import Path
 
@@ -19,26 +18,14 @@ class Section:
         self.text: str = found[0]
         self.blocks = [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", self.text, re.MULTILINE)]
 
-    def quoted(self, start: str) -> str:
-        """The message that the text quotes with these first words."""
-        found = re.search(rf'"({re.escape(start)}[^"]*)"', self.text)
-        assert found, f"the section quotes no message that begins with '{start}'"
-        return found[1]
-
 
 class Shell:
-    """An operator's shell in `folder`. Its `sextant` is the one in `folder`/bin, where a release is unpacked."""
+    """An operator's shell in `folder`. Its `sextant` is the one under test."""
 
     def __init__(self, folder: Path, env: Environment = None, timeout: float = DEADLINE_SECONDS) -> None:
         self.folder = folder
-        self.env = {"PATH": f"{folder / 'bin'}:{ENVIRONMENT['PATH']}", **(env or {})}
+        self.env = {"PATH": f"{BIN}:{ENVIRONMENT['PATH']}", **(env or {})}
         self.timeout = timeout
-
-    def install_new_programs(self) -> None:
-        """Replaces the files as a package does, so running processes keep their release."""
-        for program in list((self.folder / "bin").iterdir()):
-            program.unlink()
-            shutil.copy(BIN / program.name, program)
 
     def run(self, block: str, check: bool = True, **placeholders: object) -> Result:
         """Stops at the first command that fails. Each placeholder is a word of the block, such as HOST."""

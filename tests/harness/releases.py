@@ -1,6 +1,7 @@
-"""The earlier releases, in the folder that SEXTANT_RELEASES names. tests/fixtures/make_releases.py describes it.
+"""The previous release, in the folder that SEXTANT_RELEASES names, and the fixtures of all releases.
 
-For shell scripts, `python3 -m harness.releases` prints the folder of each release, whether or not it is there.
+tests/fixtures/make_releases.py describes that folder. For shell scripts, `python3 -m harness.releases` prints the
+folder of the previous release, whether or not it is there.
 """
 
 import os
@@ -14,35 +15,33 @@ FOLDER = ROOT / (os.environ.get("SEXTANT_RELEASES") or "build/releases")
 FIXTURES = ROOT / "tests" / "fixtures"
 # The version of each release, by its commit.
 VERSIONS = dict(line.split() for line in (FIXTURES / "versions.txt").read_text().splitlines())
+# Only the programs of this commit work beside the present ones.
+PREVIOUS = list(VERSIONS)[-1]
 REMEDY = "run `make releases`"
 
 
-def present() -> set[str]:
-    return {flags.parent.name for flags in FOLDER.glob("*/flags.txt")}
+def is_present() -> bool:
+    return (FOLDER / PREVIOUS).exists()
 
 
-def commits() -> list[str]:
-    """The releases that have a fixture, and any other in the folder."""
-    return sorted(VERSIONS.keys() | present())
-
-
-def folder(commit: str) -> Path:
+def folder(commit: str = PREVIOUS) -> Path:
     """Skips the test if the release is missing."""
     if not (FOLDER / commit).exists():
         raise unittest.SkipTest(f"no release at {FOLDER / commit}; {REMEDY}")
     return FOLDER / commit
 
 
-def unpack(commit: str, into: Path, *programs: str) -> Path:
-    """Returns the new folder `into`/bin, which has the named programs or all. Their libraries go to `into`/lib."""
+def unpack(into: Path, commit: str = PREVIOUS) -> Path:
+    """Returns the new folder `into`/bin, which has the programs. Their libraries go to `into`/lib."""
     archive = folder(commit) / "bin.tar.zst"
     into.mkdir(exist_ok=True)
     run("tar", "-C", into, "-xf", archive)
-    for program in list((into / "bin").iterdir()):
-        if programs and program.name not in programs:
-            program.unlink()
     return into / "bin"
 
 
+def unpack_fixture(name: str, into: Path, *members: str) -> None:
+    run("tar", "-C", into, "--no-same-owner", "-xf", FIXTURES / f"{name}.tar.zst", *members)
+
+
 if __name__ == "__main__":
-    print(*(FOLDER / commit for commit in commits()), sep="\n")
+    print(FOLDER / PREVIOUS)

@@ -6,7 +6,7 @@ target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client 
 sextant_reads_headers(sextant_integration shell)
 add_dependencies(sextant_integration sextant_test_programs)
 
-# `make test` opens the data of the newest release and upgrades from it. The older ones are long tests.
+# `make test` opens the data of the newest release and upgrades from it. Older data is in long tests.
 set(versions ${PROJECT_SOURCE_DIR}/tests/fixtures/versions.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${versions})
 file(STRINGS ${versions} older)
@@ -24,9 +24,7 @@ sextant_cases(cluster_test USES load MATCHING UnderLoad InMidLoad ChinookTest Ch
               GrowthTest HistoriesOfAllNodes)
 sextant_cases(cluster_test LONG MATCHING ManyGroupsTest TwoStorageNodesDie ChinookReaderTest TwoCopiesAreDetected
               PausedWriterTest "PromotionTest.(AKilled|Histories|ANode)" SmallRingTest ReplacementTest QuietClientTest
-              ThroughTwentyGroups InMidLoad "Releases/(Region|Without|Journal|Downgrade)"
-              "OpensWhole/(fixture|release)_(${older})" "FromAReleaseAndBackUnderLoad/(${older})"
-              "WithJournalTest.*/(${older})")
+              ThroughTwentyGroups InMidLoad Releases/Region "OpensWhole/(fixture|release)_(${older})")
 sextant_cases(cluster_test USES idle_machine MATCHING UnderFullLoad)
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
@@ -60,11 +58,11 @@ sextant_test(append_processes_test USES cluster LABELS integration
 sextant_cases(append_processes_test LONG MATCHING NoAnswerIsWrong AppendReleaseTest)
 add_dependencies(append_processes_test sextant_test_programs)
 
-# Raw volumes with users, with regions, and beside an older release.
+# Raw volumes with users and with regions.
 sextant_test(raw_database_test RPC USES cluster LABELS integration
              SOURCES raw_database_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json)
-sextant_cases(raw_database_test LONG MATCHING UsersOfASecure ARegionHas AnOlderRelease)
+sextant_cases(raw_database_test LONG MATCHING UsersOfASecure ARegionHas)
 add_dependencies(raw_database_test sextant_test_programs)
 
 # One process for the whole table, whose cells share a cluster.
@@ -186,24 +184,27 @@ sextant_python_test(agents.Databases USES load LABELS integration SCRIPT agents_
 foreach(name IN ITEMS Machines LostState Certificates Regions)
   sextant_python_test(agents.${name} LONG USES load LABELS integration SCRIPT agents_test.py ${name})
 endforeach()
-foreach(name Revocation Release040)
+foreach(name Revocation KeyInCatalog)
   sextant_python_test(agent_access.${name} LONG USES load LABELS integration SCRIPT agent_access_test.py ${name} -v)
 endforeach()
-foreach(name IN ITEMS Tasks Release070 LockedOut)
+foreach(name IN ITEMS Tasks PreviousRelease LockedOut)
   sextant_python_test(unequal_machines.${name} LONG USES load LABELS integration
                       SCRIPT unequal_machines_test.py ${name} -v)
 endforeach()
 sextant_python_test(adoption LONG USES load LABELS integration SCRIPT adoption_test.py -v)
 
-foreach(name IN ITEMS LostDisk DeadMachine)
-  sextant_python_test(stuck_repair.${name} LONG USES load LABELS integration SCRIPT stuck_repair_test.py ${name} -v)
+# Refused upgrades, those during a repair, and that of a cluster under agents.
+sextant_python_test(upgrades.TooOld USES cluster LABELS integration SCRIPT upgrades_test.py TooOld)
+foreach(name IN ITEMS Refusals UnderAgents LostDisk DeadMachine)
+  sextant_python_test(upgrades.${name} LONG USES load LABELS integration SCRIPT upgrades_test.py ${name})
 endforeach()
+sextant_python_test(special_data LONG USES load LABELS integration SCRIPT special_data_test.py)
 sextant_python_test(repair_units LONG USES load LABELS integration SCRIPT repair_units_test.py -v)
 
 # Edges, routers and shards of two releases, as during a rolling upgrade.
 sextant_python_test(mixed_releases LONG USES cluster LABELS integration SCRIPT mixed_releases_test.py -v)
 
-# The consumers of the log, also those of earlier releases, while the writer erases pages.
+# The consumers of the log, also those of the previous release, while the writer erases pages.
 foreach(name IN ITEMS Consumers Releases)
   sextant_python_test(erasure.${name} LONG USES cluster LABELS integration SCRIPT erasure_test.py ${name} -v)
 endforeach()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A running cluster of release a761f1c adopts agents, under load. `adoption_test.py PROGRAMS`."""
+"""A running cluster of the previous release adopts agents, under load. `adoption_test.py PROGRAMS`."""
 
 import subprocess
 import threading
@@ -19,7 +19,7 @@ SHOP_VOLUME = "5e87a9db00000007"
 class AdoptionTest(AgentsTest):
     def setUp(self) -> None:
         super().setUp()
-        self.released = releases.unpack("a761f1c", self.root / "old")
+        self.released = releases.unpack(self.root / "old")
 
     def address(self, node: str) -> str:
         machine, port = (STORAGE | COMPUTE)[node][:2]
@@ -114,7 +114,6 @@ class AdoptionTest(AgentsTest):
         lists = self.sextant("cluster", "adopt", "--undo")
         self.assertIn(f"  - az2-b@b={self.address('az2-b')}\n", lists)
         self.assertIn(f'volume: "{SHOP_VOLUME}"', lists)
-        self.assertIn("cluster adopt --undo", self.refusal("cluster", "upgrade", "--force", "--to", str(self.released)))
 
 
 if __name__ == "__main__":

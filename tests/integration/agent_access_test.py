@@ -9,7 +9,7 @@ import threading
 import unittest
 from pathlib import Path
 
-from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb, releases, wait_until
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, mariadb, releases, wait_until
 from harness.agents import THREE, AgentsTest
 
 
@@ -154,44 +154,37 @@ class Revocation(AccessTest):
         self.assertEqual(self.sql("SELECT count(*) FROM t"), str(len(errors)))
 
 
-class Release040(AccessTest):
-    def setUp(self) -> None:
-        super().setUp()
-        releases.unpack("f540fe2", self.root)
+class KeyInCatalog(AccessTest):
+    def unpack(self) -> None:
+        """The cluster gets this test's folder and addresses."""
+        releases.unpack_fixture("0.4.0-authority", self.root)
+        origin = json.loads((self.root / "origin").read_text())
+        known = self.root / "sextant-data/agents.json"
+        text = known.read_text().replace(origin["folder"], str(self.root))
+        known.write_text(text.replace(f'"{origin["network"]}.', f'"{self.network}.'))
 
-    def old(self, *arguments: str) -> None:
-        done = attempt("env", "-C", str(self.root), "bin/sextant", *arguments)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
-    def test_its_agents_and_tokens_work_and_the_key_leaves_its_catalog(self) -> None:
-        self.old("token", "create")
-        self.programs = self.root / "bin"
-        self.start_three("--no-edge")
-        self.old("cluster", "init", "--join", self.join, "--segment-size", "64MiB", "--readers", "0")
-        self.programs = BIN
-        self.add("m4", "a")
-        self.until(self.signers, ["m4"])
-        self.assertTrue(self.key_in_catalog())
+    def test_the_key_leaves_the_catalog_and_the_stored_certificates_can_be_revoked(self) -> None:
+        self.unpack()
         earlier = self.keep("m1/tls/machine.pem", "m1.pem")
-
-        self.power_off(*THREE)
         self.start_three("--no-edge")
         self.until(lambda: self.serving("_catalog"), list(THREE))
-        self.until(self.key_in_catalog, False)
-        self.until(lambda: {"m2", "m3"} - set(self.signers()), set())
-        self.assertNotEqual(Path(earlier).read_text(), (self.root / "m1/tls/machine.pem").read_text())
 
-        self.programs = self.root / "bin"
-        self.add("m5", "b")
-        self.assertIn("need the authority's key in the catalog", self.attempt("cluster", "init").stderr)
-        self.assertIn("has a new certificate", self.log("m5"))
-        self.sextant("node", "remove", "m5")
-        self.assertEqual(self.agents["m5"].wait(DEADLINE_SECONDS), 2)
-        self.until(lambda: self.accepted_by(str(self.root / "m5/tls/machine.pem")), [])
+        # This machine has not run since, so its certificate has no id.
+        certificate = str(self.root / "m5/tls/machine.pem")
+        self.until(lambda: self.accepted_by(certificate), ["agent", "storage", "compute"])
+        self.until(lambda: self.attempt("node", "remove", "m5").stdout, "removed m5\n")
+        self.until(lambda: self.accepted_by(certificate), [])
+
+        self.until(self.key_in_catalog, False)
+        self.until(lambda: set(THREE) - set(self.signers()), set())
+        self.until(lambda: Path(earlier).read_text() == (self.root / "m1/tls/machine.pem").read_text(), False)
+        self.assertEqual(self.sql("SELECT x FROM t"), "7")
+        self.add("m4", "a")
+        token = str(self.root / "tls/token")
+        self.expect_accepted(token)
         self.sextant("token", "revoke")
-        self.until(lambda: self.accepted_by(str(self.root / "tls/token")), [])
-        self.sql("CREATE TABLE t(x)")
-        self.assertIn("revocations", self.refusal("cluster", "upgrade", "--check", "--to", str(self.root / "bin")))
+        self.until(lambda: self.accepted_by(token), [])
+        self.sql("INSERT INTO t VALUES (8)")
 
 
 if __name__ == "__main__":

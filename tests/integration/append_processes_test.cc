@@ -176,12 +176,10 @@ TEST_P(AppendReleaseTest, TheLibraryAppendsToItsServers) {
   const std::string archive = ReleaseFolder(GetParam()) + "/bin.tar.zst";
   ASSERT_EQ(RunCommand(Text("tar -C ", folder_.path(), " -xf ", archive)).exit_code, 0);
   Up("--readers 0", Text("SEXTANT_BIN_DIR=", folder_.path(), "/bin "));
-  const bool is_before_channel =
-      GetParam() == "2d756be" || GetParam() == "bc3070b" || GetParam() == "a761f1c";
   // The benchmark uses the writer of that release, whose database is still empty.
-  EXPECT_EQ(TransportOfBench("--endpoints " + Writer()), is_before_channel ? "grpc" : "channel");
+  EXPECT_EQ(TransportOfBench("--endpoints " + Writer()), "channel");
   client::Volume volume({Writer()});
-  ExpectAppendsBy(is_before_channel ? AppendTransport::kGrpc : AppendTransport::kChannel, &volume);
+  ExpectAppendsBy(AppendTransport::kChannel, &volume);
 }
 
 INSTANTIATE_TEST_SUITE_P(Releases, AppendReleaseTest, ::testing::ValuesIn(Releases()),

@@ -1,5 +1,5 @@
-// The traditional path beside released programs, as during an upgrade: each may follow the other,
-// and their folders open. Without the releases these tests skip, and say so.
+// The traditional path beside the previous release, as during an upgrade: each may follow the
+// other, and their folders open. Without that release these tests skip, and say so.
 //
 // The SQL is such that replicas are easily lost by it.
 #include <gtest/gtest.h>

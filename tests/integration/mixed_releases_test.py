@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Edges, routers and shards of earlier releases work with ours. `mixed_releases_test.py PROGRAMS`."""
+"""Edges, routers and shards of the previous release work with ours. `mixed_releases_test.py PROGRAMS`."""
 
 import json
 import unittest
@@ -11,9 +11,7 @@ from harness import BIN, SMALL, ClusterTest, attempt, mariadb, releases
 ROWS = ",".join(f"({i}, 10, 'a')" for i in range(1, 21))
 
 
-class OldCluster(ClusterTest):
-    release = ""
-
+class MixedReleasesTest(ClusterTest):
     def old(self, *arguments: str, **variables: str) -> str:
         done = attempt(str(self.root / "bin/sextant"), *arguments, SEXTANT_DIR=str(self.folder), **variables)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -21,7 +19,7 @@ class OldCluster(ClusterTest):
 
     def setUp(self) -> None:
         super().setUp()
-        releases.unpack(self.release, self.root)
+        releases.unpack(self.root)
 
     def start_old(self) -> None:
         up = self.old("cluster", "up", "--shards", "2", "--readers", "0", "--edge", "--preset", "mysql", *SMALL,
@@ -40,10 +38,6 @@ class OldCluster(ClusterTest):
         self.old("cluster", "start", node, "--database", database, SEXTANT_BIN_DIR=str(BIN))
         program = Path(f"/proc/{self.node(node, database)['pid']}/exe").resolve()
         self.assertEqual(program, (BIN / program.name).resolve())
-
-
-class Release040Test(OldCluster):
-    release = "f540fe2"
 
     def expect_locks_work(self, database: str) -> None:
         def ask() -> str:
@@ -65,15 +59,6 @@ class Release040Test(OldCluster):
         self.expect_locks_work("main")
         self.upgrade("edge")
         self.expect_locks_work("main")
-
-
-class MixedReleasesTest(OldCluster):
-    release = "a761f1c"
-
-    def expect_the_release_refuses(self, feature: str) -> None:
-        self.sextant("cluster", "down")
-        refused = attempt(str(self.root / "bin/sextant"), "cluster", "up", SEXTANT_DIR=str(self.folder))
-        self.assertIn(f"lack: {feature}. No node was started", refused.stderr)
 
     def expect_all_works(self, address: str, database: str = "main") -> None:
         def ask(sql: str) -> str:
@@ -110,80 +95,6 @@ class MixedReleasesTest(OldCluster):
         self.upgrade("writer", "shop")
         self.expect_all_works(self.edge)
         self.expect_all_works(self.edge, "shop")
-
-    def test_the_release_does_not_start_a_cluster_whose_expiry_it_would_ignore(self) -> None:
-        self.start_old()
-        add = ["user", "add", "ann", "--role", "admin"]
-        self.assertIn("would ignore", self.attempt(*add, "--expires", "1d").stderr)
-        self.old("cluster", "down")
-        self.sextant("cluster", "up")
-        login = "ann:" + self.json(*add)["password"]
-        self.sextant("user", "add", "bob", "--role", "reader", "--expires", "1d", SEXTANT_LOGIN=login)
-        back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"), SEXTANT_LOGIN=login)
-        self.assertIn("login-limits", back.stdout + back.stderr)
-        self.assertNotEqual(back.returncode, 0)
-        backup = str(self.root / "backup")
-        self.sextant("backup", "run", "--to", backup, SEXTANT_LOGIN=login)
-        self.expect_the_release_refuses("login-limits")
-
-        self.folder = self.root / "restored"
-        self.sextant("backup", "restore", "--from", backup, "--dir", str(self.folder))
-        self.expect_the_release_refuses("login-limits")
-
-    def test_the_release_does_not_start_an_archived_database_that_got_shards(self) -> None:
-        self.sextant("cluster", "up", "--readers", "0", *SMALL)
-        self.sextant("backup", "start", "--to", str(self.root / "archive"))
-        self.sextant("cluster", "up", "--shards", "2")
-        self.expect_the_release_refuses("shard-archive")
-
-    def test_a_downgrade_names_the_views_whose_functions_the_release_lacks(self) -> None:
-        self.start_old()
-        self.old("cluster", "down")
-        self.sextant("cluster", "up")
-        views = "CREATE VIEW day AS SELECT DAYOFYEAR('2020-02-03'); CREATE VIEW doc AS SELECT JSON_SET('{}', '$.a', 1)"
-        self.assertEqual(mariadb(self.edge, views, database="shop").stderr, "")
-        back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"))
-        self.assertIn("newer-mysql-functions: the programs lack functions of MySQL that these call: doc (in shop)",
-                      back.stderr)
-
-    def test_new_tables_get_unicode_collations_only_when_the_setting_is_renewed(self) -> None:
-        self.start_old()
-        self.upgrade("writer", "shop")
-        self.expect_all_works(self.edge, "shop")
-        probe = "CREATE TABLE {0}(s TEXT); INSERT INTO {0} VALUES ('é'); SELECT s = 'É' FROM {0}"
-        self.assertEqual(mariadb(self.edge, probe.format("a"), database="shop").stdout, "0\n")
-        mariadb(self.edge, "ALTER DATABASE SET mysql_semantics = on", database="shop")
-        self.assertEqual(mariadb(self.edge, probe.format("b"), database="shop").stdout, "1\n")
-
-
-class Release070Test(OldCluster):
-    release = "4d73892"
-
-    def mysql(self, sql: str) -> str:
-        done = mariadb(self.node("writer", "main")["mysql"], sql)
-        return done.stdout + done.stderr
-
-    def test_stored_definitions_keep_their_meaning_and_follow_their_tables(self) -> None:
-        self.old("cluster", "up", "--readers", "0", "--preset", "mysql", *SMALL)
-        self.assertEqual(self.mysql("""
-            CREATE TABLE t(id INT PRIMARY KEY, typed VARCHAR(20), n INT, at DATE, y INT AS (YEAR(typed)) STORED,
-                           CHECK (MONTH(typed) IS NULL OR MONTH(typed) > 0));
-            CREATE INDEX by_day ON t((DAY(typed))); CREATE INDEX by_format ON t((STR_TO_DATE(typed, '%Y-%m')));
-            INSERT INTO t(id, typed, n) VALUES (1, '25/12/2024', 1), (2, '0000-00-00', 2), (3, '2024-03', NULL);
-            CREATE TABLE log(v DECIMAL(10,2), day VARCHAR(20));
-            CREATE VIEW half AS SELECT ID, n / 2 AS h, IFNULL(n, '') AS shown, YEAR(at) FROM t WHERE at IS NULL;
-            CREATE TRIGGER noted AFTER UPDATE ON t FOR EACH ROW
-              INSERT INTO log VALUES (NEW.n + '0.001' + LENGTH(NEW.typed) * 0 + LEFT(NEW.id, 1) * 0,
-                                      DATE_FORMAT(NEW.at, '%Y'))"""), "")
-        self.sextant("cluster", "upgrade", "--to", str(BIN))
-        self.assertEqual(self.sextant("sql", "-e", "PRAGMA integrity_check"), "ok\n")
-        self.assertIn("by_day", self.mysql("EXPLAIN SELECT id FROM t WHERE DAY(typed) = 20"))
-        self.assertEqual(self.mysql("SELECT y FROM t ORDER BY id"), "2025\nNULL\nNULL\n")
-        self.assertEqual(self.mysql("ALTER TABLE t MODIFY n DECIMAL(6,3); ALTER TABLE log MODIFY v DECIMAL(10,3); "
-                                    "UPDATE t SET n = 1.125 WHERE id = 1; SELECT v FROM log; "
-                                    "SELECT h, shown FROM half WHERE id = 1"), "1.126\n0.5625000\t1.125\n")
-        back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"))
-        self.assertIn("mysql-conversions: the programs lack functions of MySQL that these call: noted", back.stderr)
 
 
 if __name__ == "__main__":

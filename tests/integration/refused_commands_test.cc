@@ -210,7 +210,6 @@ TEST_F(RefusedCommandsTest, OnlyTheSqlShellPrintsControlCharacters) {
       << "query results stay as they are";
 }
 
-// Older servers withhold the status without saying so.
 class RefusedByReleaseTest : public RefusedCommandsTest,
                              public ::testing::WithParamInterface<std::string> {};
 
@@ -227,7 +226,7 @@ TEST_P(RefusedByReleaseTest, StatusCommandsFailWithTheReason) {
   EXPECT_EQ(As(reader_, "cluster status").exit_code, 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, RefusedByReleaseTest, ::testing::ValuesIn(Releases("--secure")),
+INSTANTIATE_TEST_SUITE_P(Releases, RefusedByReleaseTest, ::testing::ValuesIn(Releases()),
                          NameOfRelease);
 
 }  // namespace

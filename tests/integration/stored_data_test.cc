@@ -41,10 +41,11 @@ std::vector<StoredData> AllStoredData() {
   };
   for (const auto& [commit, fixture] : ReleaseFixtures()) {
     all.push_back({"fixture_" + commit, fixture, ""});
-  }
-  for (const std::string& commit : Releases()) {
     const std::string name = "release_" + commit, folder = ReleaseFolder(commit);
-    all.push_back({name, folder + "/data.tar.zst", commit});
+    // `make releases` makes only the folder of the previous release, so only that is ever missed.
+    if (commit == PreviousRelease() || std::filesystem::exists(folder)) {
+      all.push_back({name, folder + "/data.tar.zst", commit});
+    }
     add_if_there({name + "_more",
                   folder + "/more-data.tar.zst",
                   commit,

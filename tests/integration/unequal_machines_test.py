@@ -108,9 +108,9 @@ class Tasks(UnequalMachinesTest):
         self.restart_all_and_commit()
 
 
-class Release070(UnequalMachinesTest):
+class PreviousRelease(UnequalMachinesTest):
     def test_the_authority_is_replaced_under_its_agents(self) -> None:
-        self.programs = releases.unpack("4d73892", self.root)
+        self.programs = releases.unpack(self.root)
         self.set_up_machines()
         self.replace_the_authority()
         self.upgrade()
@@ -127,7 +127,7 @@ class LockedOut(UnequalMachinesTest):
         for folder in ("tls", *(f"{name}/tls" for name in MACHINES)):
             self.assertIn(old, self.text(f"{folder}/ca.pem"), folder)
 
-        # Release 0.7.0 left these files when it dropped the old authority too early.
+        # These files remain if the old authority is dropped too early, as releases up to 0.7.0 could do.
         left = {folder: shutil.copytree(self.root / folder, self.root / "left" / folder)
                 for folder in ("tls/next", f"{EDGE}/tls")}
         self.boot(EDGE)

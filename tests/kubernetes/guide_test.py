@@ -8,7 +8,7 @@ import json
 import os
 import sys
 
-from harness import Case, Sandbox, main, wait_until
+from harness import Case, Sandbox, main, releases, wait_until
 from installation import SETTINGS, Installation, commands
 from load import NAMESPACE, Load
 
@@ -32,28 +32,26 @@ class GuideTest(Case):
     def machines(self):
         return json.loads(self.cluster.admin("node list --output json").stdout)["machines"]
 
-    def test_a_cluster_of_the_release_is_upgraded_and_downgraded(self):
-        cluster = self.cluster
-        cluster.check_out_release()
-        cluster.shell("sextant token create --folder release/tls; kubectl apply -k release")
-        cluster.shell("deploy/kubernetes/task.sh wait")
-        cluster.admin("cluster init --join sextant --folder /tls")
+    def test_a_cluster_of_the_previous_release_is_upgraded_and_downgraded(self):
+        cluster, version = self.cluster, releases.VERSIONS[releases.PREVIOUS]
+        cluster.check_out(is_previous=True)
+        cluster.guide("Install")
         cluster.shell("kubectl -n sextant scale statefulset az1 --replicas 2")
         wait_until(lambda: cluster.ready("agent") == 4, "the added pod", timeout=300)
         cluster.admin("token revoke")  # The token of a real installation has expired.
-        load = Load(cluster, "release/tls")
+        load = Load(cluster, "deploy/kubernetes/tls")
         claims, authority = self.identities("pvc"), self.authority()
+        cluster.check_out()
         with load.watched():
-            cluster.guide("From release 0.6.0")
             cluster.guide("Restart and upgrade")
         cluster.await_ready()
         self.assertEqual({pod["spec"]["containers"][0]["image"] for pod in cluster.get("pods").values()},
                          {os.environ["KUBE_IMAGE"]})
-        self.assertIn("can change to version 0.6.0", cluster.guide("Downgrade"))
+        self.assertIn(f"can change to version {version}", cluster.guide("Downgrade"))
+        cluster.check_out(is_previous=True)
         with load.watched():
-            cluster.shell("""rm -r release/tls; deploy/kubernetes/task.sh save-authority release/tls
-                kubectl apply -k release; deploy/kubernetes/task.sh restart""")
-        self.assertEqual({each["version"] for each in self.machines() if "edge" not in each["name"]}, {"0.6.0"})
+            cluster.guide("Restart and upgrade")
+        self.assertEqual({each["version"] for each in self.machines()}, {version})
         self.assertEqual(cluster.replicas()["az1"], 2)
         self.assertLessEqual(claims.items(), self.identities("pvc").items())
         self.assertEqual((self.authority(), load.lost()), (authority, set()))
@@ -177,7 +175,7 @@ class GuideTest(Case):
         self.assertNotEqual(self.authority(), authority)
 
     def let_a_locked_out_pod_in(self):
-        """Makes the state that release 0.7.0 left, in which the secrets and one pod have a dropped authority."""
+        """Makes the state in which the secrets and one pod have a dropped authority."""
         cluster, authority = self.cluster, self.authority()
         edge, admin = "kubectl -n sextant exec az1-edge-0 --", "kubectl -n sextant exec admin-0 --"
         cluster.shell(f"""deploy/kubernetes/task.sh rotate; deploy/kubernetes/task.sh save-authority tls-both

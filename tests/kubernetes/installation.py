@@ -10,11 +10,10 @@ from typing import Any
 
 import yaml
 
-from harness import BIN, ROOT, Result, run, wait_until
+from harness import BIN, ROOT, Result, releases, run, wait_until
 
 SETTINGS = ("KUBE_CONTEXT", "KUBE_IMAGE", "KUBE_OLD_IMAGE", "KUBE_POWER", "KUBE_SHARED_CLASS")
 STEP_SECONDS = 900
-RELEASE = "ad489f3"
 
 
 def commands(heading: str, block: int = 0) -> str:
@@ -80,19 +79,18 @@ class Installation:
         for host in hosts:
             self.shell(f"{os.environ['KUBE_POWER']} {verb} {host}")
 
-    def check_out(self, disk: str = "100Gi", archive: str = "") -> None:
+    def check_out(self, disk: str = "100Gi", archive: str = "", is_previous: bool = False) -> None:
         """A fresh checkout has no private folder. Its pods ask for little, so that small hosts suffice."""
         shutil.rmtree(self.folder / "deploy", ignore_errors=True)
-        shutil.copytree(ROOT / "deploy", self.folder / "deploy", ignore=shutil.ignore_patterns("tls*"))
+        if is_previous:
+            self.shell(f'git -C "$CHECKOUT" archive {releases.PREVIOUS} deploy | tar -x', CHECKOUT=str(ROOT))
+        else:
+            shutil.copytree(ROOT / "deploy", self.folder / "deploy", ignore=shutil.ignore_patterns("tls*"))
+        image = os.environ["KUBE_OLD_IMAGE" if is_previous else "KUBE_IMAGE"]
         path = self.folder / "deploy/helm/values.yaml"
         values = yaml.safe_load(path.read_text())
-        values["image"], values["agent"]["disk"], values["archive"]["claim"] = os.environ["KUBE_IMAGE"], disk, archive
+        values["image"], values["agent"]["disk"], values["archive"]["claim"] = image, disk, archive
         values["agent"]["tolerations"] = [{"key": "disk", "value": disk}]  # A new size also changes the pods' template.
         values["agent"]["resources"]["requests"] = {"cpu": "500m", "memory": "1Gi"}
         path.write_text(yaml.safe_dump(values))
         self.shell("deploy/helm/render.sh")
-
-    def check_out_release(self) -> None:
-        self.shell(f"""mkdir release; git -C "$CHECKOUT" archive {RELEASE}:deploy/kubernetes | tar -x -C release
-            sed -i "s|image: sextant:local|image: $OLD_IMAGE|; s|cpu: \\"2\\"|cpu: 500m|" release/*.yaml""",
-                   CHECKOUT=str(ROOT))

@@ -77,8 +77,8 @@ def main(arguments: list[str]) -> int:
         print(f"left out, in whole or in part: {test} ({reason})")
     if "--list" in arguments:
         return 0
-    # The programs of earlier releases are not in the repository, so a lone clone leaves their tests out.
-    has_releases = bool(releases.present())
+    # The programs of the previous release are not in the repository, so a lone clone leaves their tests out.
+    has_releases = releases.is_present()
     found = [f"{path}: {finding}" for path, log in logs.items() for finding in findings(log, has_releases)]
     print(*found, f"skips: {len(found)} unexpected", sep="\n")
     if found:

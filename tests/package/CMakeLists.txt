@@ -14,19 +14,7 @@ sextant_command_test(build_after_upgrade LABELS package
                      COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/build_test.py ${CMAKE_CXX_COMPILER})
 sextant_python_test(released_interfaces LABELS package SCRIPT released_interfaces_test.py)
 
-# They only have to compile and link. The test "install" also compiles them with the installed and the released headers.
+# It only has to compile and link. The test "install" also compiles it with the installed and the released headers.
 add_executable(released_client released_client.cc)
-target_link_libraries(released_client PRIVATE sextant_client)
-add_executable(released_client_0_3_0 released_client_0_3_0.cc)
-target_link_libraries(released_client_0_3_0 PRIVATE sextant_change_stream)
-target_include_directories(released_client_0_3_0 PRIVATE ${PROJECT_BINARY_DIR}/former-headers)
-add_executable(released_client_0_4_0 released_client_0_4_0.cc)
-target_link_libraries(released_client_0_4_0 PRIVATE sextant_change_stream)
-add_executable(released_client_0_5_0 released_client_0_5_0.cc)
-target_link_libraries(released_client_0_5_0 PRIVATE sextant_change_stream)
-add_executable(released_client_0_6_0 released_client_0_6_0.cc)
-target_link_libraries(released_client_0_6_0 PRIVATE sextant_change_stream)
-add_executable(released_client_0_7_0 released_client_0_7_0.cc)
-target_link_libraries(released_client_0_7_0 PRIVATE sextant_change_stream)
-set_target_properties(released_client released_client_0_3_0 released_client_0_4_0 released_client_0_5_0 released_client_0_6_0
-                      released_client_0_7_0 PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+target_link_libraries(released_client PRIVATE sextant_change_stream)
+set_target_properties(released_client PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands, flags and gRPC messages of every release are still there. `released_interfaces_test.py BIN`."""
+"""The commands, flags and gRPC messages of the previous release are there. `released_interfaces_test.py BIN`."""
 
 import functools
 import re
@@ -19,6 +19,8 @@ KEPT = {
     "method": ("input_type", "output_type", "client_streaming", "server_streaming"),
 }
 SCOPES = ("message_type", "nested_type", "enum_type", "service")
+# These files are installed, for clients in other languages.
+PUBLIC = ("compute", "log", "sql", "volume")
 
 
 @functools.cache
@@ -57,11 +59,14 @@ def declarations(node: Node, scope: str) -> Iterator[str]:
         for member in node.get(kind, []):
             yield " ".join([f"{scope}.{member['name'][0]}",
                             *(f"{name}={member[name][0]}" for name in properties if name in member)])
+    for reserved in node.get("reserved_range", []):
+        for number in range(int(reserved["start"][0]), int(reserved["end"][0])):
+            yield f"{scope} reserves {number}"
 
 
-def contract(folder: Path) -> set[str]:
+def contract(folder: Path, names: tuple[str, ...] = ("*",)) -> set[str]:
     """One line for each declaration of the .proto files in `folder`."""
-    files = [f"sextant/v1/{path.name}" for path in folder.glob("*.proto")]
+    files = [f"sextant/v1/{path.name}" for name in names for path in folder.glob(f"{name}.proto")]
     compiled = subprocess.check_output(["protoc", f"-Isextant/v1={folder}", "-o/dev/stdout", *files])
     text = subprocess.check_output(["protoc", "--decode=google.protobuf.FileDescriptorSet",
                                     "google/protobuf/descriptor.proto"], input=compiled).decode()
@@ -72,20 +77,20 @@ class ReleasedInterfacesTest(unittest.TestCase):
     maxDiff = None
 
     def test_commands_and_flags(self) -> None:
-        for commit in releases.commits():
-            with self.subTest(commit):
-                lines = (releases.folder(commit) / "flags.txt").read_text().splitlines()
-                self.assertTrue(lines)
-                self.assertEqual([line for line in lines if not is_offered(line)], [])
+        lines = (releases.folder() / "flags.txt").read_text().splitlines()
+        self.assertTrue(lines)
+        self.assertEqual([line for line in lines if not is_offered(line)], [])
         for line in ("sextant backup star", "sextant backup start --t", "sextant sql --to"):
             self.assertFalse(is_offered(line), line)
 
     def test_messages(self) -> None:
         present = contract(ROOT / "proto/sextant/v1")
         self.assertIn("sextant.v1.KillSessionRequest.id number=1 label=LABEL_OPTIONAL type=TYPE_UINT32", present)
-        for commit in releases.commits():
-            with self.subTest(commit):
-                self.assertEqual(sorted(contract(releases.folder(commit) / "proto") - present), [])
+        released = releases.folder() / "proto"
+        self.assertEqual(sorted(contract(released, PUBLIC) - present), [])
+        # The nodes may drop a field of their own messages, if its number is never used again.
+        self.assertEqual([line for line in sorted(contract(released) - present)
+                          if re.sub(r"\.\w+ number=(\d+) .*", r" reserves \1", line) not in present], [])
 
 
 if __name__ == "__main__":

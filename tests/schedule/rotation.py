@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Writes the names of the long and compat tests of one run to BUILD/choice.txt, and prints them.
 
-    rotation.py BUILD            the next third or that of CI_THIRD, and tests whose files have changed
+    rotation.py BUILD            the next third or that of CI_THIRD, the tests of stored data, and those whose files
+                                 have changed
     rotation.py BUILD --third N  that third alone
     rotation.py BUILD --record   notes in seconds.json how long the tests of the last run took
 """
@@ -118,9 +119,11 @@ def main() -> None:
     tests = rotating_tests(options.build)
     third = options.third or take_turn()
     due = choice.in_third(tests, third)
+    always = [] if options.third else choice.in_every_run(tests, third)
     added = [] if options.third else choice.added(tests, third, changed_files())
-    (options.build / "choice.txt").write_text("".join(f"{test.name}\n" for test in due + added))
-    print(*(f"third {third}: {test.name}" for test in due), *(f"changed: {test.name}" for test in added), sep="\n")
+    (options.build / "choice.txt").write_text("".join(f"{test.name}\n" for test in due + always + added))
+    print(*(f"third {third}: {test.name}" for test in due), *(f"always: {test.name}" for test in always),
+          *(f"changed: {test.name}" for test in added), sep="\n")
     print(f"Third {third} has {len(due)} of the {len(tests)} long and compat tests.")
     if not options.third:
         print(f"Changed files add {len(added)} tests of about {sum(test.seconds for test in added)} s. "

@@ -35,7 +35,8 @@ class RunsTest(unittest.TestCase):
         turns = []
         for output, names in (first, self.choose(), self.choose()):
             turns += re.findall(r"^third \d: (.+)", output, re.MULTILINE)
-            self.assertEqual(re.findall(r"^(?:third \d|changed): (.+)", output, re.MULTILINE), names)
+            self.assertEqual(re.findall(r"^(?:third \d|always|changed): (.+)", output, re.MULTILINE), names)
+            self.assertLessEqual({name for name in self.labelled("long") if "StoredDataTest" in name}, set(names))
         long = self.labelled("long") - self.labelled("mutant") - self.labelled("idle")
         compat = {file.name for file in rotation.ROOT.glob("tests/compat/*_test.py")}
         self.assertTrue(long and compat)

@@ -111,7 +111,7 @@ ORDERED = Case("default/ordered", [
     Step("shift a key", "UPDATE job SET place = place + 1 ORDER BY place DESC"),
 ], "SELECT id, place, total, claimed IS NULL FROM job ORDER BY id")
 
-# The large cases with default flags change a little more than 32 MiB of pages, where release 0.6.0 begins to spill.
+# The large cases with default flags change a little more than 32 MiB of pages, where a transaction begins to spill.
 CASES = [
     everyday("default/everyday", 2000, {}),
     everyday("default/libsql-preset", 2000, {}, preset="libsql"),

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs ordinary statements on the programs under test and on an earlier release.
+"""Runs ordinary statements on the programs under test and on the previous release.
 
 A case fails for another result or twice the cost, unless verdict.py gives a reason. PROGRAMS is the folder of the
 programs under test. The script runs on Debian's Python, which has python3-pymysql.
@@ -54,8 +54,6 @@ def check(case: cases.Case, baseline: Path, version: str, is_verbose: bool) -> b
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, usage="%(prog)s [PROGRAMS] [options]")
-    parser.add_argument("--baseline", metavar="COMMIT", default=list(releases.VERSIONS)[-1],
-                        help="the earlier release (default: the newest, %(default)s)")
     parser.add_argument("--only", metavar="REGEX", default="", help="runs only the cases whose names match")
     parser.add_argument("--verbose", action="store_true", help="prints the costs of every step")
     options = parser.parse_args()
@@ -64,10 +62,10 @@ def main() -> int:
         parser.error("--only matches none of " + ", ".join(case.name for case in cases.CASES))
     # The nodes would outlive this process, so a time limit must stop them as Ctrl-C does.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    version = releases.VERSIONS.get(options.baseline, options.baseline)
+    version = releases.VERSIONS[releases.PREVIOUS]
     with tempfile.TemporaryDirectory(prefix="sextant-baseline-") as folder:
         try:
-            baseline = releases.unpack(options.baseline, Path(folder))
+            baseline = releases.unpack(Path(folder))
         except unittest.SkipTest as missing:
             parser.error(str(missing))
         print(f"comparing {harness.BIN} with release {version}", flush=True)

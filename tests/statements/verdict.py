@@ -31,13 +31,7 @@ class Excuse:
     reason: str
 
 
-EXCUSES = [
-    Excuse("0.5.0", r"(spill/(?!below)|small-mtr/(?!vacuum)|small-memory/).*", [TEMPORARY],
-           "These flags make a transaction spill, which 0.5.0 cannot do."),
-    Excuse("0.6.0", r"default/ordered: now", [RESULT], "0.6.0 wrongly evaluates NOW() again for each row."),
-    Excuse("0.6.0", r"small-mtr/auto_vacuum=FULL: shrink", [REDO],
-           "0.6.0 has already moved the staged table back, at the cost of the small insert before."),
-]
+EXCUSES: list[Excuse] = []
 
 
 @dataclass(frozen=True)

@@ -8,7 +8,7 @@ namespace sextant::testing {
 enum class Failover {
   // A writer that only stalls on a busy machine keeps its role. Tests get this by default.
   kLate,
-  // The setting is that of users. Binlog mode and release 0.1.0 accept no other.
+  // The setting is that of users. Binlog mode accepts no other.
   kShipped,
   // Only `sextant promote` changes the writer.
   kOff,

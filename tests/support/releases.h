@@ -1,5 +1,5 @@
-// The releases that tests run beside the present programs: those that have a fixture, and any other
-// in the folder that SEXTANT_RELEASES names. tests/fixtures/make_releases.py describes that folder.
+// The previous release, whose programs tests run beside the present ones, and the fixtures of all
+// releases. tests/fixtures/make_releases.py describes the folder that SEXTANT_RELEASES names.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -7,11 +7,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <map>
-#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "tests/support/folders.h"
@@ -36,24 +33,15 @@ inline std::map<std::string, std::string> ReleaseFixtures() {
   return fixtures;
 }
 
-// The commits of the releases, except those whose flags.txt lacks `flag`. A missing release is
-// among them, because CTest keeps the names of the tests from before `make releases`.
-inline std::vector<std::string> Releases(std::string_view flag = "") {
-  std::set<std::string> commits;
-  for (const auto& [commit, fixture] : ReleaseFixtures()) commits.insert(commit);
-  std::error_code no_folder;
-  for (const auto& entry : std::filesystem::directory_iterator(ReleaseFolder(""), no_folder)) {
-    std::ifstream file(entry.path() / "flags.txt");
-    if (!file.is_open()) continue;
-    const std::string flags(std::istreambuf_iterator<char>(file), {});
-    if (flags.find(flag) != std::string::npos) {
-      commits.insert(entry.path().filename().string());
-    } else {
-      commits.erase(entry.path().filename().string());
-    }
-  }
-  return {commits.begin(), commits.end()};
+inline std::string PreviousRelease() {
+  std::ifstream versions(SourceFolder() + "/tests/fixtures/versions.txt");
+  std::string last;
+  for (std::string commit, version; versions >> commit >> version;) last = commit;
+  return last;
 }
+
+// The commits of the releases that work beside this one.
+inline std::vector<std::string> Releases() { return {PreviousRelease()}; }
 
 inline std::string NameOfRelease(const ::testing::TestParamInfo<std::string>& info) {
   return info.param;

@@ -34,9 +34,8 @@ class Case(unittest.TestCase):
     def status(self) -> Any:
         return json.loads(self.command("status", "--output", "json").stdout)
 
-    def attach(self, server: Postgres, *options: object, address: str = "", programs: Path = harness.BIN,
-               env: harness.Environment = None) -> Attach:
-        attach = Attach([programs / "sextant", "postgres", "attach", "--name", self.name, *options, *self.volume,
+    def attach(self, server: Postgres, *options: object, address: str = "", env: harness.Environment = None) -> Attach:
+        attach = Attach([harness.BIN / "sextant", "postgres", "attach", "--name", self.name, *options, *self.volume,
                          address or server.address], self.sandbox.folder / f"attach{next(NUMBERS)}.log", env)
         self.addCleanup(attach.stop)
         return attach

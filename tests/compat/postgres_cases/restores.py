@@ -5,7 +5,6 @@ import os
 import signal
 
 import harness
-from harness import releases
 from postgres_cases.base import SecureCase
 
 
@@ -101,6 +100,11 @@ class Restores(SecureCase):
         self.assertIn("Another volume may protect it", self.attach(server).await_failure())
         self.assertEqual(self.logs(), {})
 
+    def test_a_quiet_server_gets_base_backups_by_the_clock(self) -> None:
+        server, attach = self.protected("--backup-every", "1m")  # It takes no shorter period.
+        self.insert(server, "a")
+        attach.await_line("2 is complete")
+
     def test_targets_are_commit_times_positions_and_restore_points(self) -> None:
         server, attach = self.protected()
         attach.kill()
@@ -132,40 +136,3 @@ class Restores(SecureCase):
         self.assertRaisesRegex(AssertionError, "could not restore file", new.start)
         segment.write_bytes(bytes((new.home / "moved").stat().st_size))
         self.assertIn("the server's replay has ended at", self.attach(new.start()).await_failure())
-
-    def test_a_server_of_the_first_release_is_restored_and_attached(self) -> None:
-        released = releases.unpack("f540fe2", self.sandbox.folder, "sextant")
-        first = self.copy_of(self.template).start()
-        first.set("synchronous_standby_names", self.standby)
-        self.attach(first, programs=released).await_protection()
-        self.insert(first, "a")
-        second = self.server()
-        harness.run(released / "sextant", "postgres", "restore", second.data, "--name", self.name, *self.volume)
-        self.assert_words(self.restore("--copy"), "a")
-        attach = self.attach(second.start()).await_line("2 is complete").await_protection()
-        self.insert(second, "b")
-        attach.kill()
-
-        third = self.restore()
-        self.attach(third, programs=released).await_protection()
-        self.insert(third, "c")
-        self.assert_words(self.restore("--copy"), "abc")
-
-    def test_the_generations_of_release_050_are_restored_and_attached(self) -> None:
-        released = releases.unpack("9a2ea49", self.sandbox.folder, "sextant")
-        first = self.copy_of(self.template).start()
-        first.set("synchronous_standby_names", self.standby)
-        attach = self.attach(first, programs=released).await_protection()
-        self.insert(first, "a")
-        # A gap begins a second generation, which only format 2 of the catalog can express.
-        self.detach(first, attach)
-        self.write_segments(first, 3)
-        attach = self.attach(first, programs=released).await_line("the server has removed its WAL").await_protection()
-        self.insert(first, "b")
-        attach.kill()
-        self.assert_words(self.restore("--copy", "--as-of", self.status()["earlier_restorable"][0]["to"]), "a")
-
-        second = self.restore()
-        self.attach(second, programs=released).await_protection()
-        self.insert(second, "c")
-        self.assert_words(self.restore("--copy"), "abc")
