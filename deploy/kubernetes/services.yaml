@@ -45,7 +45,7 @@ metadata:
   name: edge
   labels: {app: sextant, component: edge}
 spec:
-  # The ports' names choose the pods. The zones' pods of release 0.6.0 have them too, and so serve until they are replaced.
+  # The ports' names choose the pods.
   selector: {app: sextant}
   ports:
     - {name: mysql, port: 3306, targetPort: mysql}

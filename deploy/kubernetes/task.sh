@@ -126,7 +126,7 @@ task_wait() {
 task_restart() {
   local line edges edge
   task_wait
-  # The zones' pods of release 0.6.0 take their edges with them.
+  # Each edge restarts in turn, so the others must be able to take its clients.
   edges=$(pods_of component=edge)
   for edge in $edges; do
     k wait "$edge" --for condition=Ready --timeout 5m ||

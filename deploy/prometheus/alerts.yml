@@ -19,8 +19,7 @@ groups:
             Run `sextant cluster status`. Fewer than four segments: start their storage nodes. Otherwise start a compute
             node; the line "next" says why no reader takes over, and `sextant promote NODE` makes one the writer.
 
-      # Any writer counts, because an old one may still have clients. The number of segments covers full disks, and
-      # writers of releases up to 0.5.0.
+      # Any writer counts, because an old one may still have clients. The number of segments covers full disks.
       - alert: SextantCommitsWait
         expr: >-
           max by (job) (sextant_volume_is_blocked) == 1 or job:sextant_segments_streaming:min < 4

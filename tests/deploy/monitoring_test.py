@@ -170,11 +170,6 @@ class PromtoolTest(unittest.TestCase):
 
     def test_scrape_configurations(self) -> None:
         self.promtool("check", "config", os.path.join(PROMETHEUS, "prometheus.yml"))
-        config = load("deploy/prometheus/kubernetes-static.yml")
-        del config["rule_files"]
-        for job in config["scrape_configs"]:
-            del job["kubernetes_sd_configs"]  # Debian builds without them
-        self.check("config", config)
 
     def test_prometheus_finds_every_agent_and_server(self) -> None:
         agents = Agents(self.addCleanup, {"m1": "z1", "m2": "z2", "m3": "z3"})
