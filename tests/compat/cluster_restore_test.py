@@ -143,7 +143,9 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         self.say("everything is lost")
 
         self.start_machines("m4", "m5", "m6")
-        self.sextant("cluster", "restore", "--from", ARCHIVE, "--join", self.join)
+        restore = ("cluster", "restore", "--from", ARCHIVE, "--join", self.join, "--cluster")
+        offered = self.refusal(*restore, "0123456789abcdef").partition("with --cluster: ")[2].partition(".")[0]
+        self.sextant(*restore, offered)
         self.until(lambda: "no database has an archive" in self.warnings(), True)
         self.sextant("backup", "start", "--to", ARCHIVE + "-2")
         self.say("six commands have restored the cluster, and archive it again")

@@ -43,6 +43,15 @@ class EtcdTest(unittest.TestCase):
         for words in ("user add root:se:cret", "user grant-role root root", "auth enable"):
             harness.run(*etcdctl, *words.split(), env={"ETCDCTL_API": "3"})
 
+    def test_the_key_has_a_file_of_its_own(self) -> None:
+        certificate, key = self.tls / "client.crt", self.tls / "client.key"
+        harness.run("openssl", "x509", "-in", self.pem, "-out", certificate)
+        harness.run("openssl", "pkey", "-in", self.pem, "-out", key)
+        self.flags[-1] = certificate
+        self.assertNotEqual(self.route("list").returncode, 0)
+        self.flags += ["--etcd-key", key]
+        self.change("set", "bob", "eu")
+
     def test_commands_and_an_edge_outlive_the_first_member(self) -> None:
         for members in (self.addresses[0], f"http://{self.addresses[0]}", f"https://{self.addresses[0]}"):
             refused = harness.sextant("route", "list", "--etcd", members, check=False)
