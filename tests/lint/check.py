@@ -411,11 +411,20 @@ def a_clone_stands_alone(tree):
                 yield Finding(path, number, "a clone has no such folder; SEXTANT_RELEASES names that of the releases")
 
 
+def guides_name_no_release(tree):
+    """These pages describe the present. Only a measurement names the development version that it is of."""
+    for path, lines in tree.files.items():
+        if path.startswith(("docs/guides/", "docs/reference/", "docs/start.md")):
+            for number, line in enumerate(lines, 1):
+                if found := re.search(r"(?<![\w.])(?<!development version )0\.[1-9]\d*\.0(?!\.?\w)", line):
+                    yield Finding(path, number, f"names release {found[0]}; that belongs in CHANGELOG.md")
+
+
 RULES = [core_is_pure, state_machines_are_core, includes_run_downwards, the_log_knows_no_sql,
          files_say_what_they_are_for, folders_have_readmes, files_are_small, functions_are_short, classes_are_small,
          nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built,
          tests_have_a_target, tests_do_not_sleep, markdown_links_resolve, cited_paths_exist, no_machine_paths,
-         a_clone_stands_alone]
+         a_clone_stands_alone, guides_name_no_release]
 
 
 def list_what_grows(tree):

@@ -42,6 +42,7 @@ class CheckTest(unittest.TestCase):
         head = "// A thing: what it is for, in one line. Core.\n"
         cases = {
             "core_is_pure": {"common/log/a.cc": head + "#include <thread>\n"},
+            "guides_name_no_release": {"docs/guides/a.md": "It is new in 0.8.0.\n"},
             "state_machines_are_core": {check.ARCHITECTURE: TABLE},
             "includes_run_downwards": {"cli/README.md": "# cli\n",
                                        "cli/b.h": head + '#pragma once\n#include "edge-node/router/router.h"\n'},
@@ -169,6 +170,11 @@ class CheckTest(unittest.TestCase):
                 self.assertEqual(findings({"tests/a.py": text}), ["a_clone_stands_alone"])
                 self.assertEqual(findings({".ci/run": text}), [])
         self.assertEqual(findings({"tests/a.py": 'logs.join("shared"), folder / "shared"'}), [])
+
+    def test_addresses_and_design_pages_name_no_release(self):
+        pages = {"docs/guides/a.md": "10.1.0.0/16, 0.0.0.0, 8.0.0, development version 0.8.0\n",
+                 "docs/design/a.md": "0.8.0\n"}
+        self.assertEqual(findings(pages), [])
 
     def test_anchors(self):
         good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/README.md#log)\n"}
