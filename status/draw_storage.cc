@@ -96,11 +96,12 @@ std::vector<Span> NodeLines(const admin::StorageNodeView& node) {
   if (!node.answers && (runs || is_paused)) {
     lines.push_back({runs ? "  " + node.error : "  does not answer", Tone::kWarning});
   }
+  if (node.segments.empty()) {
+    lines.push_back({node.answers ? "  no segment" : "  segments unknown", Tone::kFaint});
+    return lines;
+  }
   const std::vector<Span> segments =
-      node.segments.empty()
-          ? std::vector<Span>{{node.answers ? "  no segment" : "  segments unknown", Tone::kFaint}}
-      : node.segments.size() == 1 ? SegmentLines(node.segments[0])
-                                  : SummaryLines(node.segments);
+      node.segments.size() == 1 ? SegmentLines(node.segments[0]) : SummaryLines(node.segments);
   lines.insert(lines.end(), segments.begin(), segments.end());
   return lines;
 }

@@ -65,7 +65,7 @@ class PlacementReporter {
 
  private:
   NodeReport& NodeAt(placement::NodeId id) {
-    return *report_.mutable_nodes(static_cast<int>(id.value()));
+    return report_.mutable_nodes()->at(static_cast<int>(id.value()));
   }
 
   void AddNode(placement::NodeId id) {

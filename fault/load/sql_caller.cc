@@ -76,7 +76,7 @@ bool SqlCaller::Connect(size_t first) {
     }
     // A node that ceases to be the writer ends its sessions, so once is enough.
     if (!must_write_) return true;
-    const SqlAnswer tried = Execute({TryToWrite()}, false);
+    const SqlAnswer tried = Execute(std::vector(1, TryToWrite()), false);
     if (tried.ok()) return true;
     why_unconnected_ += Text("; ", order[i], ": ", tried.error);
     Disconnect();
