@@ -11,5 +11,6 @@ function(sextant_embed result function)
   string(REPLACE ";" "," files "${ARGN}")
   add_custom_command(OUTPUT ${source} DEPENDS ${ARGN} ${script} VERBATIM
                      COMMAND ${CMAKE_COMMAND} -D FILES=${files} -D FUNCTION=${function} -D OUTPUT=${source} -P ${script})
+  set_source_files_properties(${source} PROPERTIES SKIP_PRECOMPILE_HEADERS ON) # They would only cost time.
   set(${result} ${source} PARENT_SCOPE)
 endfunction()

@@ -26,6 +26,7 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -D LIBRARY=$<TARGET_FILE:sextant_fault_preload> -D OUTPUT=${SEXTANT_PRELOAD_BYTES}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/cluster/embed_preload.cmake
   DEPENDS sextant_fault_preload cluster/embed_preload.cmake VERBATIM)
+set_source_files_properties(${SEXTANT_PRELOAD_BYTES} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 
 # sextant_fault_load: the clients of a fault run, in every protocol.
 sextant_library(sextant_fault_load RPC

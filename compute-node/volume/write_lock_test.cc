@@ -48,7 +48,8 @@ TEST(WriteLock, TimesOutAWaiterAndServesTheNext) {
   auto late =
       std::async(std::launch::async, [&] { return lock.AcquireBlocking(absl::Milliseconds(1)); });
   EXPECT_EQ(late.get().status().code(), absl::StatusCode::kDeadlineExceeded);
-  lock.Acquire(kLongWait, [&](absl::StatusOr<WriteLock::Guard> t) { next.set_value(*std::move(t)); });
+  lock.Acquire(kLongWait,
+               [&](absl::StatusOr<WriteLock::Guard> t) { next.set_value(*std::move(t)); });
   first->Release();
   EXPECT_TRUE(next.get_future().get().is_held());
 }
@@ -91,7 +92,8 @@ TEST(WriteLock, ShutdownRefusesWaitersAndGuardsOutliveIt) {
   {
     WriteLock lock;
     held = lock.AcquireBlocking(kLongWait);
-    lock.Acquire(kLongWait, [&](absl::StatusOr<WriteLock::Guard> t) { refused = t.status().code(); });
+    lock.Acquire(kLongWait,
+                 [&](absl::StatusOr<WriteLock::Guard> t) { refused = t.status().code(); });
   }
   EXPECT_EQ(refused, absl::StatusCode::kUnavailable);
   held->Release();

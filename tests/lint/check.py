@@ -298,17 +298,12 @@ def tests_do_not_sleep(tree):
 
 def sources_are_built(tree):
     """A .cc that no CMakeLists.txt names is dead code, a *_test.cc that none names never runs."""
+    named = {os.path.normpath(os.path.join(os.path.dirname(path), word))
+             for path, lines in tree.sources(("CMakeLists.txt",)) for line in lines
+             for word in re.findall(r"[\w./-]+\.cc\b", line)}
     for path, _ in tree.sources((".cc",)):
-        folder, name = os.path.split(path)
-        while True:
-            cmake = tree.files.get(os.path.join(folder, "CMakeLists.txt"), [])
-            if any(name in line for line in cmake):
-                break
-            if not folder:
-                yield Finding(path, 0, "no CMakeLists.txt names it")
-                break
-            folder, last = os.path.split(folder)
-            name = os.path.join(last, name)
+        if path not in named:
+            yield Finding(path, 0, "no CMakeLists.txt names it")
 
 
 def classes_with_cases(lines: list[str]) -> list[str]:
