@@ -64,9 +64,7 @@ class PlacementReporter {
   }
 
  private:
-  NodeReport& NodeAt(placement::NodeId id) {
-    return report_.mutable_nodes()->at(static_cast<int>(id.value()));
-  }
+  NodeReport& NodeAt(placement::NodeId id) { return report_.mutable_nodes()->begin()[id.value()]; }
 
   void AddNode(placement::NodeId id) {
     const placement::Node& node = view_.fleet.node(id);

@@ -17,7 +17,8 @@ add_custom_command(
   COMMENT "protoc etcd.proto")
 add_library(sextant_bench_etcd STATIC ${base}.pb.cc ${base}.grpc.pb.cc ${base}.pb.h ${base}.grpc.pb.h)
 target_include_directories(sextant_bench_etcd SYSTEM PUBLIC ${PROJECT_BINARY_DIR})
-target_link_libraries(sextant_bench_etcd PUBLIC gRPC::grpc++ protobuf::libprotobuf)
+target_link_libraries(sextant_bench_etcd PUBLIC sextant_options gRPC::grpc++ protobuf::libprotobuf)
+sextant_reads_headers(sextant_bench_etcd rpc)
 
 sextant_binary(sextant-bench-load
   SOURCES main.cc closed_loop.cc etcd_target.cc mariadb_target.cc postgres_target.cc

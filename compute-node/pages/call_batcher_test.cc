@@ -24,7 +24,9 @@ class CallBatcherTest : public ::testing::Test {
     for (uint64_t i = 0; i < count; ++i) {
       const uint64_t request = next_++;
       batcher_.Call(request, absl::Seconds(1), [this, request](const auto& reply) {
-        if (reply.ok()) EXPECT_EQ(reply->scl, Lsn(request));
+        if (reply.ok()) {
+          EXPECT_EQ(reply->scl, Lsn(request));
+        }
         ++(reply.ok() ? answered_ : failed_);
       });
     }

@@ -130,7 +130,8 @@ TEST_F(DatabaseUsersTest, TheCommitsOfAnotherEngineNeedNoQuery) {
     if (!users_.AwaitCurrent().ok()) return false;
     const PageNo page(5000);
     const compute::PageRef base = *volume_.ReadPage(**volume_.OpenView(volume_.head()), page);
-    return volume_.Append({{page, base, std::string(4096, fill)}}).ok() && users_.AreCurrent();
+    if (!volume_.Append({{page, base, std::string(4096, fill)}}).ok()) return false;
+    return users_.AreCurrent();
   };
   EXPECT_TRUE(stays_current('a')) << "without a database";
   EXPECT_EQ(Ask("", "CREATE TABLE t(a)"), "done");

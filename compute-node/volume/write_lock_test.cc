@@ -71,7 +71,9 @@ TEST(WriteLock, TimesOutWhoCameBehindOneThatWasNotServedYet) {
     });
     auto told = late.get_future();
     ASSERT_EQ(told.wait_for(std::chrono::minutes(1)), std::future_status::ready);
-    if (served.ok()) EXPECT_EQ(told.get(), absl::StatusCode::kDeadlineExceeded);
+    if (served.ok()) {
+      EXPECT_EQ(told.get(), absl::StatusCode::kDeadlineExceeded);
+    }
   }
 }
 

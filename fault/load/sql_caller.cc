@@ -62,6 +62,7 @@ bool SqlCaller::Connect(size_t first) {
   if (order.empty()) return false;
   std::rotate(order.begin(), order.begin() + static_cast<long>(first % order.size()), order.end());
   const Instant deadline = run::Now() + timeout_;
+  const std::vector<v1::SqlStatement> probe = {TryToWrite()};
   for (size_t i = 0; i < order.size(); ++i) {
     // Each endpoint gets an equal part of the time that is left.
     const absl::Duration share = (deadline - run::Now()) / static_cast<int64_t>(order.size() - i);
@@ -76,7 +77,7 @@ bool SqlCaller::Connect(size_t first) {
     }
     // A node that ceases to be the writer ends its sessions, so once is enough.
     if (!must_write_) return true;
-    const SqlAnswer tried = Execute(std::vector(1, TryToWrite()), false);
+    const SqlAnswer tried = Execute(probe, false);
     if (tried.ok()) return true;
     why_unconnected_ += Text("; ", order[i], ": ", tried.error);
     Disconnect();

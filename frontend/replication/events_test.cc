@@ -244,7 +244,9 @@ TEST_F(CommitEncoderTest, KeysThatAReplicaCannotTellApartEndTheStream) {
     const auto commit = history.Run(Text("INSERT INTO t VALUES(", second, ")"));
     const absl::Status told = (*follower)->Apply(commit.lsn, commit.redo(), encoder);
     EXPECT_EQ(!told.ok(), is_same) << columns << " " << second << ": " << told;
-    if (is_same) EXPECT_THAT(Text(told.message()), HasSubstr("cannot hold"));
+    if (is_same) {
+      EXPECT_THAT(Text(told.message()), HasSubstr("cannot hold"));
+    }
   }
 }
 

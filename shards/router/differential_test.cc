@@ -153,8 +153,9 @@ class Comparison {
 TEST(DifferentialTest, FourShardsAnswerAsOneSqlite) {
   unsigned first = 1;
   unsigned count = 16;
-  if (const char* seeds = std::getenv("SEXTANT_ROUTER_SEEDS"))
+  if (const char* seeds = std::getenv("SEXTANT_ROUTER_SEEDS")) {
     ASSERT_EQ(std::sscanf(seeds, "%u,%u", &first, &count), 2);
+  }
   std::map<std::string, int> tally;
   const auto failures = [] {
     return ::testing::UnitTest::GetInstance()->current_test_info()->result()->total_part_count();

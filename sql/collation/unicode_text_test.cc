@@ -66,13 +66,13 @@ TEST(UnicodeTextTest, KeysAndFoldedTextsAgreeWithTheOrder) {
       const std::string b = common + RandomPieces(&prng, kWithStrayBytes);
       const int order = CompareUnicode(a, b, collation);
       ASSERT_EQ(order, SignOf(SortKey(a, collation).compare(SortKey(b, collation))))
-          << testing::PrintToString(std::vector{a, b});
+          << ::testing::PrintToString(std::vector{a, b});
       const auto trimmed = [collation](const std::string& text) {
         const std::string folded = FoldedText(text, collation);
         return folded.substr(0, folded.find_last_not_of(' ') + 1);
       };
       ASSERT_TRUE(order != 0 || trimmed(a) == trimmed(b))
-          << testing::PrintToString(std::vector{a, b});
+          << ::testing::PrintToString(std::vector{a, b});
     }
     EXPECT_EQ(FoldedText("Ann@Example.COM ~_1", collation), "ann@example.com ~_1");
   }
@@ -90,7 +90,7 @@ TEST(UnicodeTextTest, TheRangeOfAPatternHoldsAllThatIsLikeIt) {
       const LikeRange range = RangeOfLike(pattern, "\\", collation);
       ASSERT_TRUE(CompareUnicode(range.low, text, collation) <= 0 &&
                   CompareUnicode(text, range.high, collation) <= 0)
-          << testing::PrintToString(std::vector{text, pattern});
+          << ::testing::PrintToString(std::vector{text, pattern});
     }
     EXPECT_GT(matches, 1000);
     const LikeRange range = RangeOfLike("ä\\%b%c", "\\", collation);

@@ -73,7 +73,9 @@ class LateTransaction {
   void Begin() {
     EXPECT_EQ(RunLate("BEGIN CONCURRENT").message(), "");
     EXPECT_EQ(RunLate("SELECT count(*) FROM redeemed").rows(), "0;");
-    if (prng_.OneIn(2)) EXPECT_EQ(RunLate("SELECT worth FROM voucher").rows(), "1;2;3;");
+    if (prng_.OneIn(2)) {
+      EXPECT_EQ(RunLate("SELECT worth FROM voucher").rows(), "1;2;3;");
+    }
   }
 
   bool Redeem(uint64_t id) {

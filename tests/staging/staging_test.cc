@@ -92,7 +92,9 @@ class SeededRun {
       ASSERT_NO_FATAL_FAILURE(Run(transaction, /*has_fault=*/prng_.OneIn(3)));
       if (commits_.size() > 1) ++coverage_[Text("staged with auto_vacuum ", auto_vacuum_)];
       // A read could refresh a stale cache, so some writes follow without one.
-      if (prng_.OneIn(2)) ASSERT_NO_FATAL_FAILURE(CheckSession());
+      if (prng_.OneIn(2)) {
+        ASSERT_NO_FATAL_FAILURE(CheckSession());
+      }
       ASSERT_NO_FATAL_FAILURE(Maintain());
     }
     CheckSession();
@@ -151,7 +153,9 @@ class SeededRun {
     const bool has_failed = has_fault && commits_.size() >= fault_after && !answer.ok();
     if (has_failed) {
       ASSERT_THAT(answer.message(), ::testing::HasSubstr(fault));
-      if (answer.is_rolled_back) ASSERT_EQ(Send("ROLLBACK").message(), "");
+      if (answer.is_rolled_back) {
+        ASSERT_EQ(Send("ROLLBACK").message(), "");
+      }
       // The fault may have begun after the last commit. The client must then not rely on a failure.
       if (answer.error->outcome != Outcome::kNotCommitted &&
           StateOfFile(volume_.FileAt(volume_.head())) != state_) {
@@ -159,7 +163,9 @@ class SeededRun {
       }
     }
     if (has_failed && !answer.ok()) {
-      if (!transaction.begin.empty()) ASSERT_EQ(Query(plain_.get(), "ROLLBACK"), "");
+      if (!transaction.begin.empty()) {
+        ASSERT_EQ(Query(plain_.get(), "ROLLBACK"), "");
+      }
       ++coverage_[fault];
     } else {
       ASSERT_NO_FATAL_FAILURE(CompareWithPlain(last, answer));
@@ -210,7 +216,9 @@ class SeededRun {
       const absl::StatusOr<FreePages::Found> found = pages.Find(policy);
       ASSERT_OK(found);
       if (*found == FreePages::Found::kNothing) break;
-      if (*found == FreePages::Found::kPages) ASSERT_OK(pages.Erase());
+      if (*found == FreePages::Found::kPages) {
+        ASSERT_OK(pages.Erase());
+      }
     }
     commits_ = volume_.TakeCommits();
     CheckCommits(state_);

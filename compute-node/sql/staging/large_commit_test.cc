@@ -73,7 +73,9 @@ class LargeCommitTest : public ::testing::Test {
                                    .large_commits = write_lock_.progress().large_commits()};
     for (FreePages::Found found;
          (found = *free_pages_.Find(policy)) != FreePages::Found::kNothing;) {
-      if (found == FreePages::Found::kPages) EXPECT_OK(free_pages_.Erase());
+      if (found == FreePages::Found::kPages) {
+        EXPECT_OK(free_pages_.Erase());
+      }
     }
     const auto view = *volume_.OpenView(volume_.head());
     int count = 0;

@@ -118,7 +118,9 @@ class LargeVacuumTest : public ::testing::Test {
     FreePages pages(&volume_, [this](Lsn after) { return volume_.PagesChangedAfter(after); });
     const FreePages::Policy policy{.settled = volume_.head(), .min_bytes = 1};
     for (FreePages::Found found{}; (found = *pages.Find(policy)) != FreePages::Found::kNothing;) {
-      if (found == FreePages::Found::kPages) ASSERT_OK(pages.Erase());
+      if (found == FreePages::Found::kPages) {
+        ASSERT_OK(pages.Erase());
+      }
     }
   }
 

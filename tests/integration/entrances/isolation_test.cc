@@ -116,15 +116,20 @@ TEST_P(EveryEntrance, NoSettingReachesTheNextUser) {
       const auto first = Connect(kWriter);
       const Answer made = first->Run(set);
       // A reader node refuses to write, also to the temporary database.
-      if (entrance_.writes()) ASSERT_THAT(made, Succeeds()) << set;
-      if (made.ok() && entrance_.has_sessions())
+      if (entrance_.writes()) {
+        ASSERT_THAT(made, Succeeds()) << set;
+      }
+      if (made.ok() && entrance_.has_sessions()) {
         EXPECT_THAT(first->Run(get).text(), Not("0;")) << set;
+      }
       EXPECT_EQ(Connect(kOtherWriter)->Run(get).text(), "0;") << "beside " << set;
     }
     for (int i = 0; i < kRepeats; ++i) {
       const auto next = Connect(kOtherWriter);
       // At an edge, a transaction that can write goes to the writer and other reads to the reader.
-      if (i == 0 && entrance_.node == Node::kEdge) ASSERT_THAT(next->Run("BEGIN"), Succeeds());
+      if (i == 0 && entrance_.node == Node::kEdge) {
+        ASSERT_THAT(next->Run("BEGIN"), Succeeds());
+      }
       EXPECT_EQ(next->Run(get).text(), "0;") << "after " << set;
     }
   }
@@ -139,7 +144,9 @@ TEST_P(WritingEntrance, NoCountOfChangesReachesTheNextUser) {
     const Answer ignored = next->Run("INSERT OR IGNORE INTO note VALUES(1, 'ignored')");
     ASSERT_THAT(ignored, Succeeds());
     EXPECT_EQ(ignored.last_insert_rowid, 0);
-    if (entrance_.has_sessions()) ASSERT_THAT(next->Run("BEGIN"), Succeeds());
+    if (entrance_.has_sessions()) {
+      ASSERT_THAT(next->Run("BEGIN"), Succeeds());
+    }
     EXPECT_EQ(next->Run("SELECT last_insert_rowid(), changes(), total_changes()").text(), "0|0|0;");
   }
 }

@@ -106,7 +106,9 @@ void SecureCluster::RestartEdge(int patience_ms) {
 }
 
 void SecureCluster::StopEdge() {
-  if (cli::Signal(edge_, SIGKILL).ok()) EXPECT_TRUE(cli::WaitForExit(edge_, absl::Minutes(1)));
+  if (cli::Signal(edge_, SIGKILL).ok()) {
+    EXPECT_TRUE(cli::WaitForExit(edge_, absl::Minutes(1)));
+  }
 }
 
 void SecureCluster::AwaitServing(Node node) const {

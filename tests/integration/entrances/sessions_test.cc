@@ -148,7 +148,9 @@ TEST_P(EveryEntrance, ARemovedUserIsOutAndRolledBack) {
   const std::string user = DisposableUser(entrance_);
   const int64_t row = NewId();
   const auto in_transaction = Connect(user), running = Connect(user);
-  if (entrance_.has_sessions()) ASSERT_TRUE(OpenTransaction(entrance_, *in_transaction, row));
+  if (entrance_.has_sessions()) {
+    ASSERT_TRUE(OpenTransaction(entrance_, *in_transaction, row));
+  }
   running->Send(kLongQuery);
   AwaitSession(entrance_, user, "running");
   const CommandResult removed = cluster_.Sextant("user remove " + user);

@@ -5,7 +5,6 @@ endif()
 sextant_units(units fleet_models agent.cc checker.cc commands.cc controller.cc faults.cc final_phase.cc fleet_test.cc
               servers.cc world.cc ../engine/event_loop.cc)
 add_library(fleet_models OBJECT ${units})
-target_compile_options(fleet_models PRIVATE -O1)
 target_link_libraries(fleet_models PUBLIC sextant_options sextant_fleet_client GTest::gmock GTest::gtest)
 sextant_reads_headers(fleet_models rpc)
 
