@@ -61,8 +61,9 @@ class Filler {
     }
   }
 
-  // The transport handles the pieces itself.
-  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces"};
+  // The transport sets the first three itself, and `for_update` is read as a locking clause.
+  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces", "has_control_fields",
+                                                "for_update"};
   int number_ = 0;
 };
 
