@@ -6,7 +6,7 @@ sextant_core_library(sextant_base
                              log/record.cc page/delta.cc page/scratch.cc page/time_stamp.cc protocol/mtr_codec.cc
                              quorum/quorum.cc raw/layout.cc raw/limits.cc run/stuck_detector.cc volume/geometry.cc
                              volume/membership.cc volume/new_volume.cc volume/region_claim.cc volume/truncations.cc
-                     ALONE base/older_libstdcxx.cc # The linker takes it only where its symbols are missing.
+                             base/older_libstdcxx.cc
                      DEPS absl::status absl::statusor absl::strings absl::time absl::str_format)
 # sextant_io: files, threads, credentials and channels. The client library has them too.
 sextant_library(sextant_io
@@ -47,5 +47,5 @@ sextant_test(common_test WHOLE
 sextant_test(channel_test WHOLE
              SOURCES channel/connection_test.cc channel/frames_test.cc channel/shared_port_test.cc run/thread_test.cc
                      run/periodic_task_test.cc run/timer_queue_test.cc run/worker_pool_test.cc channel/calls_test.cc
-             DEPS sextant_io sextant_testing)
+             DEPS sextant_io sextant_testing absl::synchronization)
 sextant_test(process_limits_test WHOLE SOURCES run/process_limits_test.cc DEPS sextant_io sextant_testing)

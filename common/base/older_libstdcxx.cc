@@ -9,6 +9,8 @@
 template void std::string::_M_replace_cold(char*, size_t, const char*, size_t, size_t);
 
 // They are weak, because a program that links the client library may link a newer libstdc++ too.
+// A linker takes no object from an archive for weak symbols, so this file shares a unit that every
+// program needs.
 namespace sextant::internal {
 
 // An exception has met a function that may not throw.

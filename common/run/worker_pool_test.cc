@@ -6,9 +6,9 @@
 
 #include <atomic>
 #include <future>
-#include <latch>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "tests/support/await.h"
 
 namespace sextant::run {
@@ -17,50 +17,50 @@ namespace {
 constexpr int kThreads = 4;
 
 TEST(WorkerPoolTest, WorkBehindBlockedWorkersRunsOnTheIdleOne) {
-  std::latch release(1);
+  absl::Notification release;
   std::atomic<int> blocked{0}, done{0};
   WorkerPool pool("test", kThreads);
   for (int i = 0; i < kThreads - 1; ++i) {
     pool.Post([&] {
       ++blocked;
-      release.wait();
+      release.WaitForNotification();
     });
   }
   for (int i = 0; i < 100; ++i) pool.Post([&] { ++done; });
   EXPECT_TRUE(testing::Await([&] { return blocked == kThreads - 1 && done == 100; }));
-  release.count_down();
+  release.Notify();
 }
 
 TEST(WorkerPoolTest, ABurstReachesEveryWorkerIfEachBlocks) {
-  std::latch release(1);
+  absl::Notification release;
   std::atomic<int> blocked{0};
   WorkerPool pool("test", kThreads);
   for (int round = 0; round < kThreads; ++round) {
     pool.Post([&] {
       ++blocked;
-      release.wait();
+      release.WaitForNotification();
     });
   }
   EXPECT_TRUE(testing::Await([&] { return blocked == kThreads; }));
-  release.count_down();
+  release.Notify();
 }
 
 TEST(WorkerPoolTest, LongWorkGivesItsPlaceToOthersAndEndsInTheirStead) {
   std::atomic<int> blocked{0}, done{0};
   WorkerPool pool("test", kThreads);
   for (int round = 0; round < 3; ++round) {
-    std::latch release(1);
+    absl::Notification release;
     for (int i = 0; i < 3 * kThreads; ++i) {
       pool.Post([&] {
         ++blocked;
-        release.wait();
+        release.WaitForNotification();
         --blocked;
       });
     }
     for (int i = 0; i < 100; ++i) pool.Post([&] { ++done; });
     pool.After(absl::Milliseconds(1), [&] { ++done; });
     EXPECT_TRUE(testing::Await([&] { return blocked == 3 * kThreads && done == 101; }));
-    release.count_down();
+    release.Notify();
     EXPECT_TRUE(testing::Await([&] { return blocked == 0 && pool.threads() == kThreads; }));
     done = 0;
   }
@@ -68,19 +68,19 @@ TEST(WorkerPoolTest, LongWorkGivesItsPlaceToOthersAndEndsInTheirStead) {
 
 TEST(WorkerPoolTest, WhatHasWaitedForTooLongGoesFirst) {
   constexpr int kOthers = 30;
-  std::latch release(1);
+  absl::Notification release;
   std::atomic<int> begun{0}, begun_before{-1};
   WorkerPool pool("test", 1);
   for (int i = 0; i < kOthers; ++i) {
     pool.Post([&] {
       ++begun;
-      release.wait();
+      release.WaitForNotification();
     });
   }
   pool.Post(
       [&] {
         begun_before = begun.load();
-        release.count_down();
+        release.Notify();
       },
       Now());
   EXPECT_TRUE(testing::Await([&] { return begun == kOthers; }));

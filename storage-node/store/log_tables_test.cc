@@ -6,7 +6,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <semaphore>
 
 #include "absl/cleanup/cleanup.h"
 #include "common/base/check.h"
@@ -14,6 +13,7 @@
 #include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
+#include "tests/support/await.h"
 #include "tests/support/rocksdb_store_testing.h"
 
 namespace sextant::storage {
@@ -36,30 +36,31 @@ class WorstMoment : public rocksdb::EventListener,
                     public std::enable_shared_from_this<WorstMoment> {
  public:
   void KeepCompactionsWaiting() {
-    OnCompactionThread([self = shared_from_this()] { self->may_begin_.acquire(); });
+    OnCompactionThread([self = shared_from_this()] { AwaitSet(self->may_begin_); });
   }
-  void LetCompactionsBegin() {
-    if (!may_begin_already_.exchange(true)) may_begin_.release();
-  }
+  void LetCompactionsBegin() { may_begin_ = true; }
   void Arm() { is_armed_ = true; }
 
   bool ShouldBeNotifiedOnFileIO() override { return true; }
   void OnFileSyncFinish(const rocksdb::FileOperationInfo& file) override {
     if (file.path.find("MANIFEST") == std::string::npos || !is_armed_.exchange(false)) return;
     LetCompactionsBegin();
-    OnCompactionThread([self = shared_from_this()] { self->has_chosen_.release(); });
-    has_chosen_.acquire();
+    OnCompactionThread([self = shared_from_this()] { self->has_chosen_ = true; });
+    AwaitSet(has_chosen_);
   }
   void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
-    has_chosen_.release();
+    has_chosen_ = true;
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* error) override {
     SEXTANT_CHECK(error->ok()) << error->ToString();  // whatever comes next would wait for ever
   }
 
  private:
-  std::atomic<bool> may_begin_already_{false}, is_armed_{false};
-  std::counting_semaphore<> may_begin_{0}, has_chosen_{0};
+  static void AwaitSet(const std::atomic<bool>& flag) {
+    EXPECT_TRUE(sextant::testing::Await([&flag] { return flag.load(); }));
+  }
+
+  std::atomic<bool> may_begin_{false}, is_armed_{false}, has_chosen_{false};
 };
 
 TEST_F(RocksDbStoreTest, ATableOfTheLogIsNotDeletedTwice) {

@@ -75,7 +75,7 @@ TEST_F(DiskSpaceTest, ALargeVacuumSurvivesTheDeathOfItsWriter) {
 
   // It is repeated, so that the writer dies in one however fast it is. Only then are pages free.
   std::atomic<bool> is_killed = false;
-  std::jthread vacuums([&] {
+  std::thread vacuums([&] {
     while (!is_killed) Sextant("sql --patience-ms 100 -e VACUUM");
   });
   EXPECT_TRUE(Await([&] { return Pragma("freelist_count") > pages / 3; }));

@@ -7,7 +7,7 @@ if(NOT SEXTANT_SANITIZER)
   list(TRANSFORM shipped REPLACE ".+" "$<TARGET_FILE:\\0>")
   sextant_command_test(shipped_files LABELS package
                        COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shipped_files_test.py
-                               ${CMAKE_CXX_COMPILER} ${shipped})
+                               ${CMAKE_CXX_COMPILER} ${PROJECT_BINARY_DIR} ${shipped})
 endif()
 
 sextant_command_test(build_after_upgrade LABELS package

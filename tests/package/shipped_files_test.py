@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The shipped files need no more of GCC's libraries than Debian 12 has, and name no folder of the toolchain.
 
-    shipped_files_test.py COMPILER FILE...
+    shipped_files_test.py COMPILER BUILD FILE...
 
 GCC does not promise that its headers work with an older libstdc++. If this test names a symbol, avoid what needs it,
 or define it in common/base/older_libstdcxx.cc.
@@ -15,7 +15,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-COMPILER, *FILES = sys.argv[1:]
+COMPILER, BUILD, *FILES = sys.argv[1:]
 # The newest versions of symbols in Debian 12's libstdc++ and libgcc_s.
 DEBIAN_12 = {"GLIBCXX": (3, 4, 30), "CXXABI": (1, 3, 13), "GCC": (12, 0, 0)}
 
@@ -54,6 +54,10 @@ def foreign_run_path(file):
 class ShippedFilesTest(unittest.TestCase):
     def test_they_need_no_newer_symbol(self):
         self.assertEqual({file: missing for file in FILES if (missing := missing_symbols(file))}, {})
+
+    def test_nor_do_the_tests_and_benchmarks_which_run_where_they_are_built(self):
+        programs = [str(path) for path in Path(BUILD).glob("*bin/*") if path.is_file()]
+        self.assertEqual({file: missing for file in programs if (missing := missing_symbols(file))}, {})
 
     def test_they_look_for_no_library_in_the_toolchain(self):
         self.assertEqual({file: path for file in FILES if (path := foreign_run_path(file))}, {})
