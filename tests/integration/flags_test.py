@@ -122,11 +122,16 @@ class Writer(Local):
         self.sql("INSERT INTO t VALUES (randomblob(1 << 20))")
         self.assertGreaterEqual(self.count("sextant_batches_total", "writer") - before, 64)
 
-        self.sextant("cluster", "pause", "az1-a")
+        def overflows() -> bool:
+            """The writer also ends a stream that stays silent, so each attempt begins with a working one."""
+            self.until(lambda: self.json("cluster", "status").get("streaming_members"), 6)
+            self.sextant("cluster", "pause", "az1-a")
+            self.sql("UPDATE t SET x = randomblob(1 << 20); " * 12)
+            self.sextant("cluster", "resume", "az1-a")
+            return "1 MiB waiting" in (self.folder / "logs/writer.log").read_text()
+
         self.addCleanup(self.attempt, "cluster", "resume", "az1-a")
-        log = self.folder / "logs/writer.log"
-        wait_until(lambda: self.sql("UPDATE t SET x = randomblob(1 << 20)") or "1 MiB waiting" in log.read_text(),
-                   "a dropped stream")
+        wait_until(overflows, "a dropped stream")
 
     def test_only_a_heartbeat_lets_an_idle_segment_collect_its_log(self) -> None:
         def has_collected(lsn: int) -> bool:
