@@ -1,14 +1,14 @@
-# Generated code in a library of its own: it is compiled once, and without our warnings. All services are one unit,
-# for most of what they read are the same headers.
+# Generated code in a library of its own: it is compiled once. All services are one unit, for most of what they read
+# are the same headers.
 find_program(PROTOC protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 set(PROTO_OUT ${CMAKE_CURRENT_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${PROTO_OUT})
 set(PROTO_SOURCES ${CMAKE_CURRENT_BINARY_DIR}/services.cc)
 set(services "")
-set(names sql volume compute log)
+set(names sql volume compute log storage)
 if(NOT SEXTANT_CLIENT_ONLY)
-  list(APPEND names storage redo binlog)
+  list(APPEND names redo binlog)
 endif()
 foreach(name IN LISTS names)
   set(proto ${CMAKE_CURRENT_SOURCE_DIR}/sextant/v1/${name}.proto)
@@ -33,6 +33,7 @@ target_link_libraries(sextant_proto_headers INTERFACE gRPC::grpc++ protobuf::lib
 
 add_library(sextant_proto STATIC ${PROTO_SOURCES})
 target_link_libraries(sextant_proto PUBLIC sextant_proto_headers)
+target_compile_options(sextant_proto PRIVATE $<TARGET_PROPERTY:sextant_options,INTERFACE_COMPILE_OPTIONS>)
 sextant_reads_headers(sextant_proto rpc)
 if(absl_VERSION VERSION_GREATER_EQUAL 20240116) # The services destroy mutexes, for which Abseil may lack a function.
   block()
