@@ -100,15 +100,15 @@ def tidy_command() -> list[str]:
 
 
 def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str], new: set[str], folder: str) -> str:
-    """The errors of Clang in `sources`, and what clang-tidy finds in the new ones, but in nothing that they include."""
+    """Clang's errors in `sources`, and what clang-tidy finds in the new ones, but in nothing that they include."""
     fingerprint = clean.fingerprint(sources, flags)
     if clean.are_clean(fingerprint):
         return ""
     whole = os.path.join(folder, target + ".cc")
     with open(whole, "w", encoding="utf-8") as file:
         file.write("".join(f'#include "{source}"\n' for source in sources))
-    # The filter passes every error. An empty one would pass all findings too.
-    lines = json.dumps([{"name": source} for source in [whole, *sources] if source in new or source == whole])
+    # The filter passes every error of the compiler. An empty one would pass all findings too.
+    lines = json.dumps([{"name": source} for source in sources if source in new] or [{"name": os.devnull}])
     found = run([*tidy_command(), "--quiet", "--warnings-as-errors=*", "--header-filter=.*", f"--line-filter={lines}",
                  f"--config-file={ROOT}/.clang-tidy", whole, "--", *flags])
     if found.returncode != 0:

@@ -44,7 +44,7 @@ def missing_symbols(file):
 
 
 def foreign_run_path(file):
-    """Its entries that are the compiler's, or depend on the working directory. A chosen prefix may be among the rest."""
+    """Its entries that are the compiler's, or depend on the working directory. The rest may be a chosen prefix."""
     paths = re.findall(r"R(?:UN)?PATH.*\[(.*)\]", output("readelf", "--dynamic", file))
     toolchain = Path(compilers_file("libgcc.a"))
     return [entry for path in paths for entry in path.split(":")
