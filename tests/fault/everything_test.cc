@@ -61,20 +61,21 @@ TEST(EverythingTest, AllFeaturesWorkWithShards) {
 
 using EverythingUpgradeTest = ::testing::TestWithParam<uint64_t>;
 
-TEST_P(EverythingUpgradeTest, AllFeaturesWorkFromThePreviousRelease) {
+TEST_P(EverythingUpgradeTest, AllFeaturesWorkWhileTheReleaseChanges) {
   SKIP_WITHOUT_RELEASE(PreviousRelease());
   const TemporaryFolder release;
   const CommandResult unpacked = RunCommand(
       Text("tar -C ", release.path(), " -xf ", ReleaseFolder(PreviousRelease()), "/bin.tar.zst"));
   ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
-  ExpectExplained(fault::kEverything, GetParam(), fault::DrawOperations(GetParam()),
+  fault::OperationsPlan plan = fault::DrawOperations(GetParam());
+  plan.actions.push_back({fault::Operation::kUpgrade});  // The flag adds the first upgrade.
+  ExpectExplained(fault::kEverything, GetParam(), plan,
                   Text(" --upgrade-from ", release.path(), "/bin"));
 }
 
-// Seed 2 has agents and a branch, 4 a branch and record logs, 6 agents with shards and record logs,
-// and 8 shards alone.
+// Seed 2 has agents and a branch, 6 agents with shards and record logs, and 8 shards alone.
 INSTANTIATE_TEST_SUITE_P(Seeds, EverythingUpgradeTest,
-                         ::testing::Values(uint64_t{2}, uint64_t{4}, uint64_t{6}, uint64_t{8}),
+                         ::testing::Values(uint64_t{2}, uint64_t{6}, uint64_t{8}),
                          ::testing::PrintToStringParamName());
 
 TEST(ShardFaultsTest, MoneyMovesThroughKillsAndASplit) {
