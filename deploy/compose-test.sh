@@ -294,8 +294,11 @@ take_down
 say "the volumes of release 0.3.0 open, with their users and certificates"
 set_internal false
 fixture=../tests/fixtures/0.3.0-compose.tar.zst mounts=()
-for volume in tls az{1,2,3}-{a,b}; do mounts+=(-v "${COMPOSE_PROJECT_NAME}_$volume:/stored/$volume"); done
-quietly compose up --no-start --no-build
+for volume in tls az{1,2,3}-{a,b}; do
+  quietly docker volume create --label "com.docker.compose.project=$COMPOSE_PROJECT_NAME" \
+    --label "com.docker.compose.volume=$volume" "${COMPOSE_PROJECT_NAME}_$volume"
+  mounts+=(-v "${COMPOSE_PROJECT_NAME}_$volume:/stored/$volume")
+done
 zstd -dc "$fixture" | docker run --rm -i --network none --user root "${mounts[@]}" "$image" \
   sh -c 'tar -x -C /stored && chown -R sextant /stored'
 login=$(tar -xOf "$fixture" app.login)
