@@ -20,7 +20,7 @@ inline std::shared_ptr<const std::string> Payload(const google::protobuf::Messag
 inline std::shared_ptr<const std::string> Payload(channel::CallId id,
                                                   const google::protobuf::MessageLite& message) {
   std::string payload = channel::CallPayload(id);
-  message.AppendToString(&payload);
+  (void)message.AppendToString(&payload);  // It fails only far above the limit of a frame.
   return std::make_shared<const std::string>(std::move(payload));
 }
 
