@@ -7,7 +7,7 @@ only these files and those that are compiled with them. clang-tidy reads a sourc
 unchecked_files.sh lists.
 
 Abseil checks the formats of StrFormat only with Clang. So Clang also compiles the older sources that have such formats,
-without any check of clang-tidy.
+and only its errors count there.
 """
 
 import functools
