@@ -29,11 +29,10 @@ add_custom_target(sextant_protoc DEPENDS ${PROTO_SOURCES})
 add_library(sextant_proto_headers INTERFACE)
 add_dependencies(sextant_proto_headers sextant_protoc)
 target_include_directories(sextant_proto_headers SYSTEM INTERFACE ${PROTO_OUT})
-target_link_libraries(sextant_proto_headers INTERFACE gRPC::grpc++ protobuf::libprotobuf)
+target_link_libraries(sextant_proto_headers INTERFACE sextant_options gRPC::grpc++ protobuf::libprotobuf)
 
 add_library(sextant_proto STATIC ${PROTO_SOURCES})
 target_link_libraries(sextant_proto PUBLIC sextant_proto_headers)
-target_compile_options(sextant_proto PRIVATE $<TARGET_PROPERTY:sextant_options,INTERFACE_COMPILE_OPTIONS>)
 sextant_reads_headers(sextant_proto rpc)
 if(absl_VERSION VERSION_GREATER_EQUAL 20240116) # The services destroy mutexes, for which Abseil may lack a function.
   block()

@@ -1,4 +1,4 @@
-# sextant_etcd_proto: generated code in a library of its own, compiled without our warnings.
+# sextant_etcd_proto: generated code in a library of its own.
 set(etcd ${PROJECT_BINARY_DIR}/client/routes/etcd)
 add_custom_command(
   OUTPUT ${etcd}.pb.cc ${etcd}.pb.h ${etcd}.grpc.pb.cc ${etcd}.grpc.pb.h
@@ -10,7 +10,7 @@ file(CONFIGURE OUTPUT ${etcd}.cc CONTENT
      "#include \"client/routes/etcd.pb.cc\"\n#include \"client/routes/etcd.grpc.pb.cc\"\n" @ONLY)
 add_library(sextant_etcd_proto STATIC ${etcd}.cc ${etcd}.pb.h ${etcd}.grpc.pb.h)
 target_include_directories(sextant_etcd_proto SYSTEM PUBLIC ${PROJECT_BINARY_DIR})
-target_link_libraries(sextant_etcd_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
+target_link_libraries(sextant_etcd_proto PUBLIC sextant_options gRPC::grpc++ protobuf::libprotobuf)
 sextant_reads_headers(sextant_etcd_proto rpc)
 
 # sextant_edge_routes: routes in an etcd, as the command writes them.
