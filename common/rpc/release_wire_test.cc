@@ -19,7 +19,7 @@ TEST(Release, IsComparedByItsNumbers) {
     EXPECT_TRUE(absl::IsFailedPrecondition(CheckRelease("m1", old))) << old;
   }
   EXPECT_THAT(CheckRelease("m1", "").ToString(),
-              ::testing::HasSubstr(Text("upgrade to ", kOldestPeer, " first, or stop all nodes")));
+              ::testing::HasSubstr(Text("change to ", kOldestPeer, " first, or stop all nodes")));
 }
 
 TEST(Release, AStorageNodeIsJudgedByWhatItTellsOrElseByItsClock) {

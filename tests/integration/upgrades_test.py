@@ -46,7 +46,7 @@ class Refusing(harness.ClusterTest):
 class TooOld(Refusing):
     def test_the_release_before_the_previous_one_is_refused_and_the_way_is_named(self) -> None:
         (commit, version), (_, previous) = list(releases.VERSIONS.items())[-2:]
-        way = f"upgrade to {previous} first, or stop all nodes and start them with this release"
+        way = f"change to {previous} first, or stop all nodes and start them with this release"
         # `make releases` does not build that release, so servers that only tell its version may stand in for it.
         is_at_hand = (releases.FOLDER / commit).exists()
         old = releases.unpack(self.root, commit) if is_at_hand else self.stand_ins("--version", f"s/ .*/ {version}/")
