@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import harness
+from harness import releases
 
 sextant = None
 
@@ -86,6 +87,21 @@ class SearchTest(unittest.TestCase):
             shown[address] = shown["b:1"]  # Another database takes the port.
         move_to("e:1", 8)
         self.assertRaisesRegex(sextant.Unavailable, "another volume", named.writer)
+
+
+class ReleaseTest(unittest.TestCase):
+    def test_refuses_a_node_before_the_previous_release(self):
+        def ask(address, answers):
+            call = mock.Mock()
+            call.code.return_value = sextant.nodes.grpc.StatusCode.OK
+            call.result.return_value = sextant.nodes.compute_pb2.ComputeStatus(role="writer", phase="open")
+            answers.put((sextant.nodes.Node(address, None), call))
+            return call
+
+        nodes = sextant.nodes.Nodes(["a:1"], "", None, ())
+        nodes._ask = ask
+        previous = releases.VERSIONS[releases.PREVIOUS]
+        self.assertRaisesRegex(sextant.InvalidArgument, f"a:1 has a release before {previous}", nodes.writer)
 
 
 class CallsTest(unittest.TestCase):

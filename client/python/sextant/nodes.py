@@ -15,6 +15,7 @@ from sextant.v1 import compute_pb2
 from .access import Metadata
 from .errors import Closed, InvalidArgument, Unavailable, error_of_call
 
+OLDEST_PEER = "0.8.0"  # as in common/base/release.h
 STATUS_SECONDS = 3.0
 # How long the other nodes may take to show a newer writer, once one has answered.
 GRACE_SECONDS = 0.2
@@ -152,7 +153,7 @@ class Nodes:
             return None
         status = call.result()
         if not status.HasField("clock") and not status.HasField("refusal"):  # as in common/rpc/release_wire.h
-            raise InvalidArgument(f"{node.address} has a release before 0.8.0, which this client cannot use: "
+            raise InvalidArgument(f"{node.address} has a release before {OLDEST_PEER}, which this client cannot use: "
                                   "upgrade the cluster")
         database = status.database or "main"
         if self._database and database != self._database:
