@@ -12,6 +12,7 @@ from typing import Any
 
 import harness
 from harness import BIN, DEADLINE_SECONDS, SMALL, poll, wait_until
+from harness.agents import AgentsTest
 
 STORAGE = [f"az{zone}-{letter}" for zone in "123" for letter in "ab"]
 ENDLESS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n"
@@ -26,6 +27,11 @@ class Local(harness.ClusterTest):
 
     def node(self, name: str) -> Any:
         return harness.Cluster(self.folder).node(name)
+
+    def start_client(self, text: str) -> harness.Server:
+        client = harness.Server([BIN / "sextant", "sql", "--dir", self.folder, "-e", text], self.root / "client.log")
+        self.addCleanup(client.stop)
+        return client
 
     def count(self, metric: str, *nodes: str) -> float:
         opener, total = urllib.request.build_opener(urllib.request.ProxyHandler({})), 0.0
@@ -58,6 +64,12 @@ class Commands(Local):
         for flags, value in ((), "2\n"), (("--backup", first["name"]), "1\n"):
             self.sextant("backup", "restore", "--from", backups, "--to", restored, "--overwrite", *flags)
             self.assertEqual(harness.run("sqlite3", restored, "SELECT x FROM t").stdout, value)
+
+    def test_a_fault_run_gives_its_failpoints_to_the_storage_nodes(self) -> None:
+        done = self.attempt("fault", "run", "az-outage", "--dir", str(self.root / "run"),
+                            "--storage-failpoint", "nowhere=on")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("nowhere", done.stdout + done.stderr)
 
     def simulate(self, *flags: str) -> Any:
         return self.json("fleet", "simulate", "--nodes", "24", "--volumes", "10", "--days", "60", *flags)
@@ -103,6 +115,75 @@ class Servers(harness.Case):
         self.serve_once("--zone", "b", "--former-zone", "c,a")
         self.serve_once("--zone", "b")
 
+    def test_a_link_with_jitter_keeps_the_order_of_bytes(self) -> None:
+        with socket.create_server((harness.HOST, 0)) as target:
+            link = f"{self.address}={harness.HOST}:{target.getsockname()[1]}"
+            relay = self.sandbox.server(BIN / "sextant", "region", "relay", "--link", link, "--jitter", "20ms")
+            host, port = self.address.split(":")
+            with socket.socket() as sender:
+                relay.wait_until(lambda: sender.connect_ex((host, int(port))) == 0, "the link")
+                sender.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                for byte in range(256):
+                    sender.send(bytes([byte]))
+                with target.accept()[0] as receiver:
+                    self.assertEqual(receiver.recv(256, socket.MSG_WAITALL), bytes(range(256)))
+
+
+class Machines(AgentsTest):
+    def test_an_agent_configures_its_edge_and_forwards_its_log(self) -> None:
+        (self.root / "edge.yaml").write_text("log-format: json\n")
+        self.sextant("token", "create")
+        for name, flags in ("m1", ["--forward-logs"]), ("m2", []), ("m3", []):
+            self.start(name, self.zones[name], "--edge-config", str(self.root / "edge.yaml"), *flags)
+        self.sextant("cluster", "init", "--join", self.join, *SMALL)
+        self.assertEqual(self.sql("SELECT 1"), "1")
+        wait_until(lambda: '"level":"info"' in self.log("m1"), "a line of the edge")
+        self.assertNotIn('"level"', self.log("m2"))
+
+
+class Storage(Local):
+    def test_a_slow_disk_refuses_batches_and_loses_none(self) -> None:
+        self.up(SEXTANT_MAX_PENDING="1KiB", SEXTANT_MAX_BATCH="16KiB")
+        self.sql("CREATE TABLE t(x)")
+        self.sextant("cluster", "kill", "az1-a")
+        self.sextant("cluster", "start", "az1-a", SEXTANT_MAX_PENDING="1KiB", SEXTANT_FAILPOINT="store-sync=delay:100")
+
+        def refuses() -> bool:
+            self.sql("REPLACE INTO t(rowid, x) VALUES (1, randomblob(100000))")
+            return self.count("sextant_storage_batches_refused_total", "az1-a") > 0
+
+        wait_until(refuses, "a refused batch")
+        self.sextant("cluster", "kill", "writer")
+        self.sextant("cluster", "start", "writer")
+        self.assertEqual(self.sql("SELECT length(x) FROM t"), "100000\n")
+
+    def test_collection_pauses_after_it_has_used_its_rate(self) -> None:
+        def collects(timeout: float) -> bool:
+            lsn = self.json("volume", "show")["vdl"]
+            self.sql("INSERT INTO t VALUES (randomblob(100000))")
+            return poll(lambda: self.count("sextant_storage_segment_log_start", "az1-a") > lsn, timeout=timeout)
+
+        for rate, goes_on in ("1", False), ("1GiB", True):
+            self.up(SEXTANT_UPKEEP_RATE=rate, SEXTANT_RETAIN_S="0", SEXTANT_READER_HOLD_S="0",
+                    SEXTANT_COLLECT_LOG="16KiB")
+            self.sql("CREATE TABLE IF NOT EXISTS t(x)")
+            # The first step is free at any rate.
+            self.assertEqual(all(collects(DEADLINE_SECONDS if goes_on else 5) for _ in range(2)), goes_on)
+            self.sextant("cluster", "kill", "all")
+
+
+class Readers(Local):
+    def test_the_reader_with_the_lowest_priority_takes_over(self) -> None:
+        self.sextant("cluster", "up", "--readers", "2", *SMALL, SEXTANT_FAILOVER_PRIORITY="15")
+        self.sql("CREATE TABLE t(x)")
+        # Among equals, the first by name would.
+        self.sextant("cluster", "kill", "reader-2")
+        self.sextant("cluster", "start", "reader-2", SEXTANT_FAILOVER_PRIORITY="0")
+        self.sextant("cluster", "kill", "writer")
+        self.sql("INSERT INTO t VALUES (1)")
+        self.assertEqual([self.count("sextant_commits_total", name) > 0 for name in ("reader-1", "reader-2")],
+                         [False, True])
+
 
 class Writer(Local):
     def test_its_log_its_statements_and_its_idle_connections(self) -> None:
@@ -132,6 +213,49 @@ class Writer(Local):
 
         self.addCleanup(self.attempt, "cluster", "resume", "az1-a")
         wait_until(overflows, "a dropped stream")
+
+    def test_commits_share_a_batch_while_too_many_are_in_flight(self) -> None:
+        commits = 4
+        for variables, batches in (({}, commits), ({"SEXTANT_MAX_BATCHES_IN_FLIGHT": "3"}, 3),
+                                   ({"SEXTANT_MIN_OVERLAP": "1MiB"}, 1)):
+            self.up(**variables)
+            self.sql("CREATE TABLE IF NOT EXISTS t(x); INSERT INTO t VALUES (0)")
+            before = self.count("sextant_batches_total", "writer")
+            self.addCleanup(self.attempt, "cluster", "resume", *STORAGE[:3])
+            self.sextant("cluster", "pause", *STORAGE[:3])
+            for waiting in range(1, commits + 1):
+                self.start_client("INSERT INTO t VALUES (1)")
+                self.until(lambda: self.count("sextant_commits_waiting", "writer"), waiting)
+            self.until(lambda: self.count("sextant_batches_total", "writer") - before, batches)
+            self.sextant("cluster", "kill", "all")
+
+    def test_a_member_gets_from_the_writer_only_the_redo_that_it_has_kept(self) -> None:
+        for limit, is_kept in ("64KiB", False), ("64MiB", True):
+            self.up(SEXTANT_MAX_RETAINED_REDO=limit, SEXTANT_MAX_BATCH="16KiB")
+            self.sql("CREATE TABLE IF NOT EXISTS t(x)")
+            self.sextant("cluster", "kill", "az1-a")
+            self.sql("INSERT INTO t VALUES (randomblob(1 << 20))")
+            before = self.count("sextant_batch_sent_bytes_total", "writer")
+            # Its peers would otherwise be faster than the writer.
+            self.sextant("cluster", "start", "az1-a", SEXTANT_REPAIR_RATE="64KiB")
+            self.until(lambda: self.count("sextant_member_lag_records", "writer"), 0)
+            self.assertEqual(self.count("sextant_batch_sent_bytes_total", "writer") - before > 1 << 19, is_kept)
+            self.sextant("cluster", "kill", "writer")
+
+    def test_without_a_scout_a_statement_waits_for_each_page(self) -> None:
+        self.up()
+        self.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, x); "
+                 "INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2000) "
+                 "SELECT i, randomblob(1000) FROM n")
+        keys = ", ".join(f"({key * 773 % 1999 + 1})" for key in range(1, 41))
+        query = f"SELECT sum((SELECT length(x) FROM t WHERE id = column1)) FROM (VALUES {keys})"
+        waits = {}
+        for no_scout in "true", "false":
+            self.sextant("cluster", "kill", "writer")
+            self.sextant("cluster", "start", "writer", SEXTANT_NO_SCOUT=no_scout)
+            self.assertEqual(self.sql(query), "40000\n")
+            waits[no_scout] = self.count("sextant_sql_page_waits_total", "writer")
+        self.assertGreater(waits["true"], 2 * waits["false"])
 
     def test_only_a_heartbeat_lets_an_idle_segment_collect_its_log(self) -> None:
         def has_collected(lsn: int) -> bool:
@@ -164,9 +288,7 @@ class Writer(Local):
     def test_a_stopping_writer_waits_for_a_running_write_as_long_as_it_is_told(self) -> None:
         self.up(SEXTANT_DRAIN_TIMEOUT_MS="600000")
         self.sql("CREATE TABLE t(x)")
-        client = harness.Server([BIN / "sextant", "sql", "--dir", self.folder, "-e", f"INSERT INTO t {ENDLESS}"],
-                                self.root / "client.log")
-        self.addCleanup(client.stop)
+        client = self.start_client(f"INSERT INTO t {ENDLESS}")
         client.wait_until(lambda: "INSERT INTO t" in self.sextant("session", "list"), "the running write")
         pid = self.node("writer")["pid"]
         os.kill(pid, signal.SIGTERM)
