@@ -6,7 +6,7 @@
 #include <iostream>
 #include <string>
 
-#include "cli/command/storage_export.h"
+#include "cli/operations/backup/storage_export.h"
 #include "common/base/status.h"
 
 namespace sextant::cli {

@@ -6,8 +6,8 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "cli/command/cluster_edge.h"
 #include "cli/command/shell_word.h"
+#include "cli/operations/cluster/cluster_edge.h"
 #include "client/admin/status_client.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"

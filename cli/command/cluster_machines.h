@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "cli/command/context.h"
-#include "cli/command/named_databases.h"
+#include "cli/operations/databases/named_databases.h"
 #include "common/run/deadline.h"
 #include "local-cluster/local_cluster.h"
 

@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "cli/command/branches.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cli/command/dormant_settings.h"
 #include "cli/command/time_options.h"
+#include "cli/operations/backup/dormant_settings.h"
+#include "cli/operations/databases/branches.h"
 #include "client/admin/named_consumers.h"
 #include "client/session.h"
 #include "common/base/byte_size.h"

@@ -6,7 +6,7 @@
 #include "absl/time/clock.h"
 #include "agent/core/events.h"
 #include "agent/status/overview.h"
-#include "cli/command/remote.h"
+#include "cli/operations/cluster/remote.h"
 #include "common/base/format.h"
 #include "common/base/status.h"
 

@@ -7,7 +7,7 @@
 #include "agent/placement/simulation.h"
 #include "agent/status/placement.h"
 #include "agent/status/simulated_fleet.h"
-#include "cli/command/remote.h"
+#include "cli/operations/cluster/remote.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"

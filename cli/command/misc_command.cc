@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "absl/strings/str_join.h"
-#include "cli/command/cluster.h"
+#include "cli/operations/cluster/cluster.h"
 #include "common/base/status.h"
 #include "common/rpc/flags.h"
 #include "sql/sqlite/version.h"

@@ -7,7 +7,7 @@
 #include "absl/time/clock.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cli/command/warm_cache.h"
+#include "cli/operations/cluster/warm_cache.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_join.h"
 #include "cli/command/context.h"
-#include "cli/command/edge_routes.h"
 #include "cli/command/route_options.h"
+#include "cli/operations/cluster/edge_routes.h"
 #include "client/routes/etcd_client.h"
 #include "client/routes/everybody.h"
 #include "client/routes/route_record.h"

@@ -6,8 +6,8 @@
 
 #include "absl/status/status.h"
 #include "agent/core/creation.h"
-#include "cli/command/cluster_restore.h"
 #include "cli/command/context.h"
+#include "cli/operations/backup/cluster_restore.h"
 #include "common/base/database.h"
 
 namespace sextant::cli {

@@ -8,11 +8,11 @@
 #include <optional>
 #include <thread>
 
-#include "cli/command/cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cli/command/region_reads.h"
 #include "cli/command/time_options.h"
+#include "cli/operations/cluster/cluster.h"
+#include "cli/operations/regions/region_reads.h"
 #include "cli/sql/shell.h"
 #include "client/session.h"
 #include "common/base/status.h"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Kills each command that makes a copy at each of its steps (cli/command/copy_steps.h), and repeats it."""
+"""Kills each command that makes a copy at each of its steps (cli/operations/backup/copy_steps.h), and repeats it."""
 
 import contextlib
 import dataclasses

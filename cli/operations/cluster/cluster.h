@@ -1,0 +1,73 @@
+// Cluster: what commands ask of a cluster, be it local (cluster.cc) or of agents (remote.cc).
+//
+// No method takes the cluster's lock. LockedCluster does, to create and drop databases.
+#pragma once
+
+#include <memory>
+
+#include "agent/core/catalog.h"
+#include "cli/operations/databases/database_views.h"
+#include "client/admin/cluster_status.h"
+#include "client/database_list.h"
+
+namespace sextant::cli {
+
+// If neither is set, the names of machines, zones and edges are meant too.
+struct NodeKinds {
+  bool compute = false, storage = false;
+};
+
+// A local server has no machine, and its report has only a name, a kind and an address.
+struct ClusterServer {
+  std::string machine;
+  fleet::ServerReport report;
+};
+
+struct RestartOptions {
+  absl::Duration timeout;                    // for each node to catch up
+  absl::Duration grace = absl::Seconds(10);  // for a process to end before it is killed
+  bool only_outdated = false;                // skips the servers whose agents ask for no restart
+};
+
+class Cluster {
+ public:
+  virtual ~Cluster() = default;
+
+  // Fails only if there is no cluster to ask, or if none of --endpoints answers.
+  virtual absl::StatusOr<admin::ClusterStatus> GatherStatus() const = 0;
+  // Only agents have machines, which the status shows after the database.
+  virtual void AddMachinesTo(nlohmann::ordered_json* /*status*/) const {}
+  virtual std::string MachinesText() const { return ""; }
+  // Main comes first. No node is asked.
+  virtual absl::StatusOr<std::vector<ListedDatabase>> Databases(bool with_main) const = 0;
+  // The list includes main and its shards. It is empty if the command is about a named database.
+  virtual absl::StatusOr<std::vector<client::DatabaseEntry>> VolumesOfMain() const = 0;
+  // Empty: the cluster is not known to be one of several regions.
+  virtual std::string RegionName() const = 0;
+  virtual absl::StatusOr<std::vector<std::string>> NodeNames(const NodeKinds& only) const = 0;
+
+  // The steps of rolling_restart.h, for which a local cluster needs GlobalOptions::locked. Each
+  // local database has a folder of its own, so a local cluster names only one, as "".
+  virtual std::vector<std::string> DatabasesToRestart() const = 0;
+  // `database` matters only for compute nodes.
+  virtual std::vector<ClusterServer> Servers(fleet::ServerReport::Kind kind,
+                                             const std::string& database) const = 0;
+  virtual absl::StatusOr<std::vector<std::string>> EndpointsOf(
+      const std::string& database) const = 0;
+  // Returns when the server serves again.
+  virtual absl::Status Restart(const ClusterServer& server, bool is_mirror,
+                               const RestartOptions& options) = 0;
+  // Waits until every database has a leader, and all its storage nodes are up to date.
+  virtual absl::Status AwaitAllHealthy(absl::Duration timeout) = 0;
+  // What the leader of each database says now. Empty: one has none, or no controller moves
+  // segments here.
+  virtual std::vector<v1::ComputeStatus> LeadersUnderController() { return {}; }
+  virtual absl::Status ExplainStopAt(const ClusterServer& /*server*/,
+                                     const absl::Status& status) const {
+    return status;
+  }
+};
+
+std::unique_ptr<Cluster> ClusterOf(const GlobalOptions& options);
+
+}  // namespace sextant::cli
