@@ -54,6 +54,9 @@ sextant_test(cli_test RPC WHOLE
              SOURCES sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_services sextant_sql_testing)
+sextant_test(operations_test RPC WHOLE
+             SOURCES operations/cluster/rolling_restart_test.cc
+             DEPS sextant_operations)
 sextant_command_test(log_command_test USES cluster LABELS integration
                      COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3
                              ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)

@@ -233,6 +233,22 @@ class ClusterInFolder final : public Cluster {
 
 }  // namespace
 
+absl::StatusOr<WriterAnswer> Cluster::AwaitLeaderOf(const std::string& database,
+                                                    absl::Duration timeout) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, EndpointsOf(database));
+  return AwaitLeader(nodes, timeout);
+}
+
+absl::Status Cluster::AwaitHealthOf(const std::string& database, absl::Duration timeout) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, EndpointsOf(database));
+  return AwaitHealthy(nodes, timeout).status();
+}
+
+absl::Status Cluster::ReplaceWriterOf(const std::string& database, absl::Duration timeout) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, EndpointsOf(database));
+  return PromoteReader(nodes, RoleKind::kWriter, timeout);
+}
+
 std::unique_ptr<Cluster> ClusterOf(const GlobalOptions& options) {
   if (options.remote != nullptr) return ClusterOfAgents(options);
   return std::make_unique<ClusterInFolder>(options);

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "agent/core/catalog.h"
+#include "cli/command/compute_nodes.h"
 #include "cli/operations/databases/database_views.h"
 #include "client/admin/cluster_status.h"
 #include "client/database_list.h"
@@ -54,6 +55,12 @@ class Cluster {
                                              const std::string& database) const = 0;
   virtual absl::StatusOr<std::vector<std::string>> EndpointsOf(
       const std::string& database) const = 0;
+  // These three talk to the nodes that EndpointsOf names at that moment, because ports may change.
+  virtual absl::StatusOr<WriterAnswer> AwaitLeaderOf(const std::string& database,
+                                                     absl::Duration timeout);
+  virtual absl::Status AwaitHealthOf(const std::string& database, absl::Duration timeout);
+  // Promotes a reader, if there is one.
+  virtual absl::Status ReplaceWriterOf(const std::string& database, absl::Duration timeout);
   // Returns when the server serves again.
   virtual absl::Status Restart(const ClusterServer& server, bool is_mirror,
                                const RestartOptions& options) = 0;

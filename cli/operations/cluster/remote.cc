@@ -271,9 +271,7 @@ class ClusterWithAgents final : public Cluster {
   std::vector<v1::ComputeStatus> LeadersUnderController() override {
     std::vector<v1::ComputeStatus> leaders;
     for (const std::string& name : DatabasesToRestart()) {
-      const absl::StatusOr<std::vector<std::string>> nodes = cluster_.EndpointsOf(name);
-      absl::StatusOr<WriterAnswer> leader =
-          nodes.ok() ? AwaitLeader(*nodes, absl::ZeroDuration()) : nodes.status();
+      absl::StatusOr<WriterAnswer> leader = AwaitLeaderOf(name, absl::ZeroDuration());
       if (!leader.ok()) return {};
       leaders.push_back(std::move(leader->status));
     }

@@ -48,8 +48,7 @@ absl::Status RestartAndAwait(Cluster& cluster, const ClusterServer& server,
   const auto step = [&]() -> absl::Status {
     RETURN_IF_ERROR(cluster.Restart(server, is_mirror, options));
     if (server.report.kind() == fleet::ServerReport::EDGE) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const auto addresses, cluster.EndpointsOf(database));  // ports may change
-    return AwaitHealthy(addresses, options.timeout).status();
+    return cluster.AwaitHealthOf(database, options.timeout);
   };
   return cluster.ExplainStopAt(server, step());
 }
@@ -71,8 +70,7 @@ absl::Status RestartStorageNodes(Cluster& cluster, const RestartOptions& options
 
 absl::Status RestartComputeNodes(Cluster& cluster, const std::string& database,
                                  const RestartOptions& options) {
-  ASSIGN_OR_RETURN(std::vector<std::string> addresses, cluster.EndpointsOf(database));
-  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(addresses, options.timeout));
+  ASSIGN_OR_RETURN(const WriterAnswer leader, cluster.AwaitLeaderOf(database, options.timeout));
   std::vector<ClusterServer> nodes =
       ServersToRestart(cluster, fleet::ServerReport::COMPUTE, options, database);
   const auto follows = [&leader](const ClusterServer& node) {
@@ -83,8 +81,7 @@ absl::Status RestartComputeNodes(Cluster& cluster, const std::string& database,
     const std::optional<RoleKind> role = follows(node) ? std::nullopt : rpc::RoleOf(leader.status);
     // A new mirror does not fence the old one, so a reader replaces it only when it has stopped.
     if (role == RoleKind::kWriter) {
-      ASSIGN_OR_RETURN(addresses, cluster.EndpointsOf(database));
-      RETURN_IF_ERROR(PromoteReader(addresses, RoleKind::kWriter, options.timeout));
+      RETURN_IF_ERROR(cluster.ReplaceWriterOf(database, options.timeout));
     }
     RETURN_IF_ERROR(RestartAndAwait(cluster, node, options, database, role == RoleKind::kMirror));
   }
