@@ -57,8 +57,8 @@ absl::Status CheckConfigKeys(const std::string& path, const std::string& program
 
 }  // namespace
 
-absl::Status CheckServerConfigs(const AgentFlags& flags) {
-  ASSIGN_OR_RETURN(const cli::Binaries programs, cli::FindBinaries());
+absl::Status CheckServerConfigs(const AgentFlags& flags, const std::string& folder) {
+  ASSIGN_OR_RETURN(const cli::Binaries programs, cli::FindBinaries(folder));
   RETURN_IF_ERROR(CheckConfigKeys(flags.storage_config, programs.storage_node));
   RETURN_IF_ERROR(CheckConfigKeys(flags.compute_config, programs.compute_node));
   return CheckConfigKeys(flags.edge_config, programs.edge_node());

@@ -139,6 +139,9 @@ class Machines(AgentsTest):
         self.assertEqual(self.sql("SELECT 1"), "1")
         wait_until(lambda: '"level":"info"' in self.log("m1"), "a line of the edge")
         self.assertNotIn('"level"', self.log("m2"))
+        # The edge would not start again, as with a key that the previous release does not know.
+        (self.root / "edge.yaml").write_text("reads-form: nearest\n")
+        self.assertIn('unknown key "reads-form"', self.refusal("cluster", "upgrade", "--check"))
 
 
 class Storage(Local):
