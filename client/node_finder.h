@@ -26,7 +26,7 @@ class NodeFinder {
   // A session of such a node, if there is one that nothing has to be waited for; null: Find does
   // it.
   virtual std::unique_ptr<SqlStream> TakeNow(Preference) { return nullptr; }
-  // Whether a session that is connected to this writer also reads there, and not where Find says.
+  // Whether a session reads at the writer. The address is empty if it is connected to none.
   virtual bool PrefersToReadAt(const std::string& /*writer*/) const { return false; }
   // A read runs at this writer, whatever Find says, because its transaction or settings are there.
   virtual void NoteReadAt(const std::string& /*writer*/) {}

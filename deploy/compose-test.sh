@@ -278,7 +278,7 @@ mariadb_shell -e "INSERT INTO customers SELECT id, v FROM t WHERE id < 7;
   INSERT INTO orders(customer, total) SELECT id, 10 FROM customers; INSERT INTO t VALUES (8, 'on all shards')"
 joined="SELECT sum(total) FROM orders JOIN customers ON customers.id = customer"
 expect "shards of the customers" "gather,0,1," "$(sql "EXPLAIN SHARDS SELECT * FROM customers WHERE id IN (1, 2, 3, 4, 5, 6, 7)" | last)"
-await "total by the edge" prints 70 mariadb_shell -e "$joined" # A new connection may read at a reader that lags.
+await "total by the edge" prints 70 mariadb_shell -e "$joined" # The edge reads the list of shards every second.
 expect "total by gRPC" 70 "$(by_grpc "$(port grpc 7210)" "$joined" | last)"
 await "restore of the shards" prints 1,2,3,4,5,6,7,8 restored
 

@@ -270,13 +270,15 @@ services:
       - --storage-node=az3-a@az3=127.0.0.1:7105
       - --storage-node=az3-b@az3=127.0.0.1:7106
 
-  # Near us: what clients there read comes from us.
+  # Near us: what clients there read comes from us, and may lack the newest commits of other connections.
   edge:
     image: ${SEXTANT_IMAGE:-sextant:local}
     network_mode: service:us
     depends_on: [us, etcd]
     restart: unless-stopped
-    environment: {SEXTANT_LOGIN: "${SEXTANT_LOGIN:-}"}  # of an admin, once the database has users
+    environment:
+      SEXTANT_LOGIN: "${SEXTANT_LOGIN:-}"  # of an admin, once the database has users
+      SEXTANT_READS_FROM: nearest  # --reads-from, as a variable so that the previous release starts too
     command:
       - sextant-edge-node
       - --listen=127.0.0.1:7300

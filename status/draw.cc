@@ -312,7 +312,7 @@ std::string DrawEdge(const EdgeView& edge, const DrawStyle& style) {
   } else if (edge.writes) {
     out.Add("serves", Tone::kGood);
   } else {
-    out.Add(edge.reads ? "serves only reads" : "does not serve",
+    out.Add(edge.reads ? "serves only reads of copies" : "does not serve",
             edge.reads ? Tone::kWarning : Tone::kBad);
   }
   out.Add(Text("  MySQL ", edge.mysql, "  HTTP ", edge.http));

@@ -79,7 +79,7 @@ def main() -> int:
             start([str(options.build / "bin/sextant"), "region", "relay", "--latency", latency,
                    "--link", f"{far_sql}={far['listen']}", "--link", f"{far_mysql}={far['mysql']}"]),
             start([str(options.build / "bin/sextant-edge-node"), "--region", f"far={far_sql}",
-                   "--region", f"near={near['listen']}", "--mysql-listen", edge])]
+                   "--region", f"near={near['listen']}", "--mysql-listen", edge, "--reads-from", "nearest"])]
         try:
             sextant(options.build, folder + "/far", "sql", "-e",
                     "CREATE TABLE rows_read(id INTEGER PRIMARY KEY, x); WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "

@@ -12,7 +12,7 @@ region:
 #  - eu=10.1.0.1:7200,10.1.0.2:7200
 #  - us=10.2.0.1:7200
 
-# Routes of users, as `sextant route` writes them (docs/guides/edge.md); without it everybody reads from all regions.
+# Routes of users, as `sextant route` writes them (docs/guides/edge.md); without it every route has all regions.
 # etcd: [10.1.0.5:2379]
 
 # Without these and without users, whoever reaches the ports may do everything (docs/guides/security.md).
@@ -21,6 +21,7 @@ region:
 # frontend-tls-cert: /etc/sextant/db.example.com.pem  # for clients, from any authority
 # frontend-plaintext: [http]                          # behind a balancer that terminates TLS
 
+# reads-from: writer          # nearest: readers answer, and may lack the commits of other connections
 # order-margin-ms: 2          # a region must be nearer by so much to go before another
 # catch-up-ms: 100            # how long a read waits for a region that lacks what its client wrote
 # retry-timeout-ms: 10000     # how long a query waits for a node, during a failover

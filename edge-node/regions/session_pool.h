@@ -29,7 +29,7 @@ class SessionPool {
   // What is known to be committed at or below, a node's sessions show at once.
   uint64_t reached(const std::string& address);
 
-  // UNAVAILABLE, or why the node refuses: nothing was executed. See Cut for `is_for_reads`.
+  // UNAVAILABLE, or why the node refuses: nothing was executed. `is_for_reads`: a copy may answer.
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Take(const client::NodeReport& node,
                                                           bool is_for_reads,
                                                           absl::Duration patience);
@@ -47,6 +47,7 @@ class SessionPool {
   class Lease;
   struct Session {
     std::unique_ptr<client::SqlStream> stream;
+    bool is_at_writer = false;  // the node has confirmed that role, and ends the session with it
     Instant idle_since = {};
   };
   struct Node {

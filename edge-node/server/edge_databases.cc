@@ -27,7 +27,7 @@ std::string BaseUrlOf(std::string url, const std::string& database) {
 
 }  // namespace
 
-// What the edge has for `main`, but for the routes: every user reads from the one region.
+// What the edge has for `main`, but for the routes: every user's route is the one region.
 class EdgeDatabases::Served : public std::enable_shared_from_this<Served> {
  public:
   Served(const client::DatabaseEntry& entry, const EdgeFlags& flags, run::WorkerPool* pool)
@@ -35,7 +35,7 @@ class EdgeDatabases::Served : public std::enable_shared_from_this<Served> {
         volume_(entry.volume),
         logins_(&regions_, flags.needs_login || rpc::IsTlsOn(), HasNoRoutes,
                 [this] { sessions_.EndRevoked(); }),
-        sessions_(&regions_, pool, absl::Milliseconds(flags.patience_ms), flags.http_reads),
+        sessions_(&regions_, pool, absl::Milliseconds(flags.patience_ms), flags.reads),
         hrana_(&sessions_, &logins_, BaseUrlOf(flags.http.base_url, entry.name)),
         planetscale_(&sessions_, &hrana_, &logins_),
         checks_(MakeHealthChecks(&regions_, &logins_, HasNoRoutes)),

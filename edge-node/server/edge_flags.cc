@@ -31,6 +31,19 @@ absl::StatusOr<NamedRegion> ParseRegion(const std::string& text) {
            " is not NAME=HOST:PORT,HOST:PORT, for example eu=10.1.0.1:7010,10.1.0.2:7010"));
 }
 
+void AddReadsFrom(args::Command* app, ReadsFrom* from) {
+  app->add_option_function<std::string>(
+         "--reads-from",
+         [from](const std::string& name) {
+           *from = name == "nearest" ? ReadsFrom::kNearest : ReadsFrom::kWriter;
+         },
+         "Where the reads of a login go that has neither a target nor a route of its own. writer: "
+         "they see every acknowledged commit. nearest: a reader of the nearest region answers, "
+         "which may lack the commits of other connections.")
+      ->check(args::IsMember({"nearest", "writer"}))
+      ->default_str("writer");
+}
+
 void AddReadYourWrites(args::Command* app, ReadYourWrites* scope) {
   const std::map<std::string, ReadYourWrites> scopes = {{"address", ReadYourWrites::kAddress},
                                                         {"user", ReadYourWrites::kUser},
@@ -38,9 +51,9 @@ void AddReadYourWrites(args::Command* app, ReadYourWrites* scope) {
   app->add_option_function<std::string>(
          "--http-read-your-writes",
          [scope, scopes](const std::string& name) { *scope = scopes.at(name); },
-         "Which writes a read over HTTP is sure to see. address: those of its user from its "
-         "address, through this edge. user: the same from any address. all: every write, because "
-         "the read goes to the writer.")
+         "Which writes a read over HTTP is sure to see if it may go to a reader. address: those of "
+         "its user from its address, through this edge. user: the same from any address. all: "
+         "every write, because the read goes to the writer unless the login's target forbids it.")
       ->check(args::IsMember({"address", "all", "user"}))
       ->default_str("address");
 }
@@ -65,13 +78,14 @@ void AddEdgeFlags(args::Command* app, EdgeFlags* flags) {
       ->type_name("FILE");
   AddEtcdFlags(app, &flags->etcd,
                "Members of the etcd that holds the user routes and additional regions that "
-               "`sextant route` writes. Without it every user reads from all regions.");
+               "`sextant route` writes. Without it every user's route has all regions.");
+  AddReadsFrom(app, &flags->reads.from);
   app->add_option("--http-listen", flags->http_listen,
                   "Serves SQL over HTTP, for libSQL's and PlanetScale's clients, at HOST:PORT.");
   app->add_flag("--no-console", flags->has_no_console,
                 "Does not serve the console at --http-listen.");
   frontend::AddHttpFlags(app, &flags->http);
-  AddReadYourWrites(app, &flags->http_reads);
+  AddReadYourWrites(app, &flags->reads.over_http);
   app->add_option("--mysql-listen", flags->mysql_listen,
                   "Serves SQL over the MySQL wire protocol, at HOST:PORT.");
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);

@@ -30,7 +30,7 @@ struct EdgeFlags {
   std::string node = "edge";
   std::string http_listen, mysql_listen;
   frontend::HttpFlags http;
-  ReadYourWrites http_reads = ReadYourWrites::kAddress;
+  ReadOptions reads;
   frontend::ListenerTls listener_tls;
   std::string login_file;
   std::string databases_file;  // empty: the edge serves only main
@@ -40,7 +40,7 @@ struct EdgeFlags {
   bool has_no_console = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them
-  EtcdOptions etcd;                  // no members: every user reads from all regions
+  EtcdOptions etcd;                  // no members: every user's route has all regions
   int margin_ms = 2, catch_up_ms = 100, patience_ms = 10'000;
   int sql_threads = 0;
   std::optional<uint64_t> sql_memory_bytes;

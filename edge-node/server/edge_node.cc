@@ -33,7 +33,7 @@ EdgeNode::EdgeNode(EdgeFlags flags)
       logins_(
           &regions_, flags_.needs_login || rpc::IsTlsOn(), [this] { return CheckRoutesKnown(); },
           [this] { UsersChanged(); }),
-      sessions_(&regions_, &pool_, absl::Milliseconds(flags_.patience_ms), flags_.http_reads) {
+      sessions_(&regions_, &pool_, absl::Milliseconds(flags_.patience_ms), flags_.reads) {
   sessions_.SetAuthenticator(&logins_);
   sessions_.SetRouters([this](const auto& client) { return shards_.OpenRouter(client); });
 }

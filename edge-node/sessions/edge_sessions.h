@@ -26,7 +26,7 @@ class EdgeSessions final : public sql::SessionRegistry {
  public:
   // Both outlive the sessions. A request may look for a node for `timeout`, during a failover too.
   EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout,
-               ReadYourWrites http_reads = ReadYourWrites::kAddress);
+               ReadOptions reads = {});
 
   // Gives a session a router in place of the regions, or null. Set it before the first session.
   using OpenRouter = std::function<std::shared_ptr<sql::SessionBackend>(const sql::SessionClient&)>;
@@ -45,7 +45,7 @@ class EdgeSessions final : public sql::SessionRegistry {
     Regions& regions;
     run::WorkerPool& pool;
     const absl::Duration timeout;
-    const ReadYourWrites http_reads;
+    const ReadOptions reads;
     // The LSN tokens of clients.
     run::ExpiringMap<uint64_t> tokens{absl::Minutes(10)};
     run::QuickWait quick_wait = {};

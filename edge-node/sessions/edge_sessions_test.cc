@@ -30,9 +30,10 @@ std::string WayOf(const ::testing::TestParamInfo<bool>& info) {
 class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
  protected:
   // `is_late`: the near region has a volume of its own, which is behind for ever.
-  explicit EdgeSessionsTest(bool is_late = false)
+  explicit EdgeSessionsTest(bool is_late = false, ReadOptions reads = {.from = ReadsFrom::kNearest})
       : near_(std::make_unique<FakeNode>("near", is_late ? &late_ : &volume_, GetParam())),
-        far_(std::make_unique<FakeNode>("far", &volume_, GetParam())) {
+        far_(std::make_unique<FakeNode>("far", &volume_, GetParam())),
+        sessions_(&regions_, &pool_, absl::Seconds(10), reads) {
     near_->Become("reader", 1);
     far_->Become("writer", 1);
     regions_.SetRegion("near", {near_->address()});
@@ -79,7 +80,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
   // Both are as near, whatever is measured: the route's order counts.
   Regions regions_{{.router = {.margin = absl::Hours(1)}, .catch_up = absl::Minutes(1)}};
   run::WorkerPool pool_{"test", 4};
-  EdgeSessions sessions_{&regions_, &pool_, absl::Seconds(10)};
+  EdgeSessions sessions_;
   std::unique_ptr<frontend::Server> server_;
   std::unique_ptr<MysqlClient> client_;
 };
@@ -325,8 +326,10 @@ TEST_P(LateRegionTest, ARegionThatHasNotWhatItsClientWroteIsPassedOver) {
 }
 
 TEST_P(LateRegionTest, WhichWritesAReadOverHttpSees) {
-  EdgeSessions by_user(&regions_, &pool_, absl::Seconds(10), ReadYourWrites::kUser);
-  EdgeSessions all(&regions_, &pool_, absl::Seconds(10), ReadYourWrites::kAll);
+  EdgeSessions by_user(&regions_, &pool_, absl::Seconds(10),
+                       {ReadsFrom::kNearest, ReadYourWrites::kUser});
+  EdgeSessions all(&regions_, &pool_, absl::Seconds(10),
+                   {ReadsFrom::kNearest, ReadYourWrites::kAll});
   const auto works = [&](EdgeSessions& edge, const sql::SessionClient& client, const char* sql) {
     auto answer = std::async(std::launch::async, [&] { return Run(*edge.Open(client), sql); });
     EXPECT_TRUE(sql::Eventually([&] {
@@ -352,6 +355,77 @@ TEST_P(LateRegionTest, WhichWritesAReadOverHttpSees) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, LateRegionTest, ::testing::Bool(), WayOf);
+
+// The edge has its default settings, and the near region never gets the table.
+class CurrentReadsTest : public EdgeSessionsTest {
+ protected:
+  CurrentReadsTest() : EdgeSessionsTest(/*is_late=*/true, ReadOptions()) {
+    EXPECT_EQ(Sql("CREATE TABLE t(a INT)"), "");
+  }
+  static bool SeesTable(sql::ClientSession& session) {
+    return Run(session, "SELECT * FROM t").ok();
+  }
+};
+
+TEST_P(CurrentReadsTest, EveryProtocolSeesTheCommitsOfOthers) {
+  for (const sql::Protocol protocol :
+       {sql::Protocol::kMysql, sql::Protocol::kLibsql, sql::Protocol::kPlanetscale}) {
+    const auto session = sessions_.Open({.address = "127.0.0.2:1", .protocol = protocol});
+    EXPECT_TRUE(SeesTable(*session));
+    EXPECT_TRUE(Run(*session, "BEGIN READ ONLY").ok());
+    EXPECT_TRUE(SeesTable(*session));
+    EXPECT_TRUE(Run(*session, "COMMIT").ok());
+  }
+  EXPECT_EQ(regions_.use()["near"].queries, 0u);
+}
+
+TEST_P(CurrentReadsTest, ATargetOrAnOwnRouteAsksForACopy) {
+  const auto open = [&](const char* user, auth::Target target) {
+    auth::Login login{.user = user};
+    login.target = target;
+    return sessions_.Open({.protocol = sql::Protocol::kMysql, .login = login});
+  };
+  EXPECT_FALSE(SeesTable(*open("bob", auth::Target::kReplica)));
+  // This session sees nothing at the writer, so its token does not make it pass the copy over.
+  const auto ann = open("ann", auth::Target::kAny);
+  regions_.WithRouter([](Router& router) { router.SetRoute("ann", {.regions = {"near"}}); });
+  EXPECT_FALSE(SeesTable(*ann));
+  EXPECT_TRUE(SeesTable(*open("ann", auth::Target::kPrimary)));
+  EXPECT_TRUE(SeesTable(*open("bob", auth::Target::kAny)));
+  regions_.WithRouter([](Router& router) { router.RemoveRoute("ann"); });
+  EXPECT_TRUE(SeesTable(*ann));
+}
+
+TEST_P(CurrentReadsTest, WithoutAWriterAReadFailsAndNoCopyAnswers) {
+  EdgeSessions impatient(&regions_, &pool_, absl::Milliseconds(100));
+  far_->Become("reader", 1);
+  const Answer answer = Run(*impatient.Open({}), "SELECT 1");
+  ASSERT_FALSE(answer.ok());
+  EXPECT_EQ(answer.error->code, absl::StatusCode::kDeadlineExceeded) << answer.message();
+  pool_.Stop();  // its work refers to the edge
+}
+
+TEST_P(CurrentReadsTest, AReadWaitsForTheNextWriter) {
+  far_->Become("reader", 1);
+  auto read = std::async(std::launch::async, [&] { return Sql("SELECT count(*) FROM t"); });
+  ASSERT_TRUE(sql::Eventually(
+      [&] { return regions_.Choose({.needs_writer = true}).kind == Decision::kWait; }));
+  far_->Become("writer", 2);
+  EXPECT_EQ(read.get(), "0;");
+  EXPECT_EQ(regions_.use()["near"].queries, 0u);
+}
+
+TEST_P(CurrentReadsTest, AnIdleSessionOfAReaderIsNotTakenForOneOfTheWriter) {
+  SessionPool pool;
+  client::NodeReport reader;
+  reader.address = near_->address();
+  reader.role = RoleKind::kReader;
+  ASSERT_TRUE(pool.Take(reader, /*is_for_reads=*/true, absl::Minutes(1)).ok());
+  EXPECT_EQ(pool.TakeIdle(reader.address, /*is_for_reads=*/false), nullptr);
+  EXPECT_NE(pool.TakeIdle(reader.address, /*is_for_reads=*/true), nullptr);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, CurrentReadsTest, ::testing::Bool(), WayOf);
 
 }  // namespace
 }  // namespace sextant::edge

@@ -26,7 +26,7 @@ class LibsqlTest(unittest.TestCase):
         self.sandbox = harness.Sandbox(self.addCleanup)
 
     def edge(self, *options):
-        """The address of an edge that reads from the reader."""
+        """The address of an edge whose nearest region is the reader."""
         address = harness.free_address()
         near, far = (self.cluster.node(name)["listen"] for name in ("reader-1", "writer"))
         edge = self.sandbox.server(harness.BIN / "sextant-edge-node", "--region", f"near={near}", "--region",
@@ -54,10 +54,11 @@ class LibsqlTest(unittest.TestCase):
         self.use(self.writer)
 
     def test_through_an_edge(self):
-        self.use(self.edge())
+        self.use(self.edge("--reads-from", "nearest"))
 
     def test_through_a_balancer_in_front_of_two_edges(self):
-        self.use(self.balancer(*(self.edge("--http-read-your-writes", "all") for _ in range(2))))
+        self.use(self.balancer(*(self.edge(*options) for options in (
+            (), ("--reads-from", "nearest", "--http-read-your-writes", "all")))))
 
     def test_a_base_url_that_clients_cannot_use_is_refused(self):
         for url in ("edge:8080", "ws://edge", "http://", "https://edge/path", "https://user:secret@edge"):

@@ -28,10 +28,10 @@ class RevokedUserTest(unittest.TestCase):
         self.primary = self.cluster
         self.names = (f"user{number}" for number in range(100))
 
-    def add_user(self, role: str = "reader") -> dict[str, Any]:
+    def add_user(self, role: str = "reader", *options: str) -> dict[str, Any]:
         """Returns the options of a connection."""
         name = next(self.names)
-        login = self.primary.sextant("user", "add", name, "--role", role).stdout.strip()
+        login = self.primary.sextant("user", "add", name, "--role", role, *options).stdout.strip()
         return {"user": name, "password": login.split(":")[1], "ssl_ca": str(next(self.cluster.folder.rglob("ca.pem")))}
 
     def connect(self, address: str, login: dict[str, Any]) -> Any:
@@ -86,9 +86,10 @@ class RevokedUserTest(unittest.TestCase):
                 login = self.add_user()
                 stream = self.follow(node["mysql"], login)
                 self.assert_stream_ends_without(self.remove_and_write(login, paused), stream)
-        for node, paused in [(writer, None), (reader, reader), (edge, edge)] * ROUNDS:
-            with self.subTest(session=node.get("name", "edge")):
-                login = self.add_user()
+        for node, paused, target in [(writer, None, "any"), (reader, reader, "any"), (edge, edge, "any"),
+                                     (edge, edge, "replica")] * ROUNDS:
+            with self.subTest(session=node.get("name", "edge"), target=target):
+                login = self.add_user("reader", "--target", target)
                 connection = self.connect(node["mysql"], login)
                 self.assert_session_ends_without(self.remove_and_write(login, paused), connection)
 

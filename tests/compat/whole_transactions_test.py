@@ -40,9 +40,11 @@ def succeeds(session, sql):
 
 class ClusterCase(harness.Case):
     OPTIONS = ()
+    READS_FROM = "writer"
 
     def setUp(self):
-        self.cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 1, "--edge", *self.OPTIONS, env=SETTINGS)
+        settings = {**SETTINGS, "SEXTANT_READS_FROM": self.READS_FROM}
+        self.cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 1, "--edge", *self.OPTIONS, env=settings)
         self.edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]
         self.writer, self.reader = "writer", "reader-1"
 
@@ -215,6 +217,7 @@ def needing(client, size, count):
 
 
 class VirtualTablesTest(PlainTablesTest):
+    READS_FROM = "nearest"  # so that transactions at a reader meet the faults too
     SCHEMA = "CREATE VIRTUAL TABLE memo USING fts5(body); CREATE VIRTUAL TABLE box USING rtree(id, low, high)"
     WRITES = list(STORED)
     # A savepoint makes FTS5 write its index.

@@ -197,7 +197,7 @@ class RegionsTest(unittest.TestCase):
         login = half.stdout.strip()
         self.containers.start("etcd")
         for name in ("us-sql", "edge"):  # from the first user on everybody has to log in
-            self.containers.services[name]["environment"] = {"SEXTANT_LOGIN": login}
+            self.containers.services[name].setdefault("environment", {})["SEXTANT_LOGIN"] = login
         await_true("the other half is made", lambda: self.containers.run("us-sql", add).returncode == 0)
         self.containers.stop("edge")
         self.containers.start("edge")

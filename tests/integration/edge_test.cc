@@ -55,6 +55,8 @@ class EdgeTest : public ::testing::Test {
                                         "127.0.0.1:0",
                                         "--http-listen",
                                         "127.0.0.1:0",
+                                        "--reads-from",
+                                        "nearest",
                                         "--order-margin-ms",
                                         "3600000",
                                         "--catch-up-ms",

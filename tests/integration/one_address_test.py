@@ -9,6 +9,7 @@ import json
 import ssl
 import subprocess
 import unittest
+import urllib.request
 from pathlib import Path
 from typing import Optional
 
@@ -92,13 +93,16 @@ class LocalEdgeTest(ClusterTest):
         self.assertNotIn("edge", self.json("cluster", "up", "--no-edge"))
         self.assertEqual(health(first["http"], "/health")[0], 0)
 
-    def test_each_region_has_an_edge_that_writes_in_the_primary_one(self) -> None:
+    def test_each_region_has_an_edge_that_reads_and_writes_in_the_primary_one(self) -> None:
         self.sextant("cluster", "up", "--regions", "eu,us", "--edge", "--readers", "0", *SMALL)
         us = json.loads((self.folder / "us/cluster.json").read_text())
         self.until(lambda: roles(us["nodes"][-1]["http"]), ["reader"])
         self.until(lambda: roles(us["edge"]["http"]), ["writer", "reader"])
         sql = "CREATE TABLE t(v INT); INSERT INTO t VALUES (7); SELECT v FROM t"
         self.assertEqual(mariadb(us["edge"]["mysql"], sql).stdout, "7\n")
+        self.assertEqual(mariadb(us["edge"]["mysql"], "SELECT v FROM t").stdout, "7\n")
+        with urllib.request.urlopen(f"http://{us['edge']['metrics']}/status") as status:
+            self.assertEqual(json.load(status)["regions"]["us"]["queries"], 0, "a copy has answered")
         self.assertIn(us["edge"]["mysql"], self.sextant("cluster", "status"))
         self.assertIn("us edge stopped", self.sextant("cluster", "down"))
 

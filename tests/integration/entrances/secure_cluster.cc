@@ -95,7 +95,7 @@ void SecureCluster::RestartEdge(int patience_ms) {
                    "--mysql-listen=" + edge_addresses_[1],
                    "--tls-cert=" + cli::CertificatePath(dir_, "edge"),
                    "--tls-ca=" + cli::AuthorityPath(dir_), "--order-margin-ms=3600000",
-                   Text("--patience-ms=", patience_ms),
+                   "--reads-from=nearest", Text("--patience-ms=", patience_ms),
                    "--region=near=" + StateOf(Node::kReader).listen,
                    "--region=far=" + StateOf(Node::kWriter).listen},
        .log_file = folder_.path() + "/edge.log",
