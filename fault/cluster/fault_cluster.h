@@ -38,6 +38,7 @@ struct FaultClusterOptions {
   std::vector<std::string> storage_flags, compute_flags;
   std::string region;        // of several; empty: it is the only one
   bool has_edge = false;     // in front of several regions
+  bool reads_near = false;   // at that edge
   bool makes_volume = true;  // false: it begins with the log of another region
 };
 

@@ -1,10 +1,9 @@
-// FaultEdge: an edge in front of regions, whose clients keep their connections, and the etcd that
-// has its routes. The etcd is harmed, the edge must not end.
+// FaultEdge: the edges in front of regions, whose clients keep their connections, and the etcd that
+// has their routes. The etcd is harmed, an edge must not end. The edges share their links.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -21,15 +20,19 @@ class FaultEdge final : public Harness {
  public:
   // Whether there is an etcd on this machine.
   static bool CanStart();
-  // Makes its folder; starts nothing.
-  static absl::StatusOr<std::unique_ptr<FaultEdge>> Make(std::string directory);
+  // Makes its folder; starts nothing. There are two edges with the default settings, unless
+  // `reads_near`. Then there is one, because only its own clients are promised their writes.
+  static absl::StatusOr<std::unique_ptr<FaultEdge>> Make(std::string directory, bool reads_near);
   ~FaultEdge() override { EndServers(); }
 
-  // Where clients find it.
-  const std::string& mysql() const { return addresses_[0]; }
-  const std::string& http() const { return addresses_[1]; }
-  const std::string& metrics() const { return addresses_[3]; }
-  // Both as ends of links to regions and to each other.
+  struct Edge {
+    std::string name;
+    std::string mysql, http, listen, metrics;
+    cli::ProcessId process;
+  };
+  const std::vector<Edge>& edges() const { return edges_; }
+  const std::string& metrics() const { return edges_.front().metrics; }
+  // The edges and the etcd as ends of links to regions and to each other.
   std::vector<cli::Region> places() const;
 
   // `reach`: where the edge finds a node of a place.
@@ -43,23 +46,25 @@ class FaultEdge final : public Harness {
 
   // Until another region goes before this one, which is further away now.
   absl::Status AwaitFurther(const std::string& region);
-  // Until the edge has what the etcd has, and hears every region.
+  // Until each edge has what the etcd has, and hears every region.
   absl::Status AwaitWhole(absl::Duration timeout);
 
  private:
-  explicit FaultEdge(std::string directory) : directory_(std::move(directory)) {}
+  FaultEdge(std::string directory, bool reads_near)
+      : directory_(std::move(directory)), reads_near_(reads_near) {}
   std::vector<Server> Servers() const override;
   absl::Status StartEtcd();
   // All users read from these from now on. The etcd keeps no older change: who has missed one must
   // read the whole.
   absl::Status SetRoute(const std::vector<std::string>& regions);
-  std::string WhatIsMissing() const;
-  nlohmann::json Status() const;  // null: it does not answer
+  std::string WhatIsMissing(const Edge& edge) const;
 
   const std::string directory_;
-  std::vector<std::string> addresses_;  // MySQL, HTTP, gRPC, metrics; the etcd's two
+  const bool reads_near_;
+  std::vector<Edge> edges_;
+  std::vector<std::string> etcd_addresses_;
   std::vector<std::string> route_;
-  cli::ProcessId edge_, etcd_;
+  cli::ProcessId etcd_;
 };
 
 }  // namespace sextant::fault

@@ -54,7 +54,8 @@ absl::StatusOr<std::unique_ptr<FaultRegions>> FaultRegions::Make(
   }
   regions->writing_ = regions->regions_.front().get();
   if (options.has_edge) {
-    ASSIGN_OR_RETURN(regions->edge_, FaultEdge::Make(options.directory + "/" + kEdge));
+    ASSIGN_OR_RETURN(regions->edge_,
+                     FaultEdge::Make(options.directory + "/" + kEdge, options.reads_near));
   }
   RETURN_IF_ERROR(regions->MakeLinks());
   return regions;
@@ -79,7 +80,7 @@ absl::Status FaultRegions::MakeLinks() {
 absl::Status FaultRegions::StartAll(absl::Duration patience) {
   for (const auto& region : regions_) RETURN_IF_ERROR(region->StartAll(patience));
   if (edge_ == nullptr) return absl::OkStatus();
-  // The nearest first: it reads, the other one writes.
+  // The nearest region is first, and the other one writes.
   return edge_->Start({places_[1], places_[0]}, [this](const auto& place, const auto& node) {
     return Reach(kEdge, place, node);
   });
@@ -162,7 +163,11 @@ absl::Status FaultRegions::Promote(const std::string& region, bool is_forced) {
     if (node.is_compute()) before_it.insert(before_it.end(), {node.listen, node.http, node.mysql});
   }
   // Through an edge clients learn neither node nor LSN.
-  if (edge_ != nullptr) before_it = {edge_->mysql(), edge_->http()};
+  if (edge_ != nullptr) {
+    before_it.clear();
+    for (const auto& edge : edge_->edges())
+      before_it.insert(before_it.end(), {edge.mysql, edge.http});
+  }
   const absl::Time deadline = absl::Now() + kTimeout;
   absl::StatusOr<admin::RegionView> promoted;
   // It is refused while the region still copies the volume.

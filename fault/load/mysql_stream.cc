@@ -120,7 +120,9 @@ class MysqlStream : public ProtocolStream {
 
  private:
   absl::Status Run(const v1::SqlRequest& request, v1::SqlResponse* response) override {
-    const bool is_atomic = request.atomic(), only_reads = OnlyReads(request);
+    const bool only_reads = OnlyReads(request);
+    // A single query runs with autocommit, as in most programs.
+    const bool is_atomic = request.atomic() && !(only_reads && request.statements_size() == 1);
     if (is_atomic) {
       const char* const begin = only_reads ? "START TRANSACTION READ ONLY" : "START TRANSACTION";
       RETURN_IF_ERROR(Ask(begin, nullptr, response));

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstring>
 #include <filesystem>
+#include <map>
 
 #include "common/base/file_system_entry.h"
 #include "common/base/status.h"
@@ -70,6 +71,7 @@ class Run {
     cluster.replicas = scenario_.needs.replicas;
     cluster.semi_sync_acks = scenario_.needs.semi_sync_acks;
     cluster.has_edge = scenario_.needs.edge;
+    cluster.reads_near = scenario_.needs.reads_near;
     if (options_.has_engine) cluster.segment_bytes = kEngineSegmentBytes;
     cluster.compute_flags = WithDefaults(scenario_.compute_flags, kHoldLittle);
     if (scenario_.needs.readers > 0 && !scenario_.needs.fails_over) {
@@ -122,6 +124,25 @@ class Run {
                       options_.directory, "/cluster; this round is not checked"));
   }
 
+  // The clients take the protocols and the edges by turns.
+  void UseEdges(LoadOptions* load) {
+    load->doors.clear();
+    for (const FaultEdge::Edge& edge : stage_->edge()->edges()) {
+      const auto open = [kept = &kept_[edge.name]](const std::string& address,
+                                                   absl::Duration patience) {
+        return kept->Open(address, patience);
+      };
+      load->doors.push_back({open, {edge.mysql}});
+      load->doors.push_back({OpenOverHttp, {edge.http}});
+    }
+    load->open = load->doors.front().open;
+    load->writers = load->doors.front().writers;
+    load->doors.erase(load->doors.begin());
+    load->readers.clear();
+    load->writers_move = false;
+    load->reads_near = scenario_.needs.reads_near;
+  }
+
   void PlayOne(int number) {
     LoadOptions load = next_load_;
     load.rest = options_.rest;
@@ -142,16 +163,7 @@ class Run {
       const std::vector<std::string> endpoints = stage_->ComputeEndpoints();
       load.stores = {OpenEngine(endpoints, kEnginePage), OpenEngine(endpoints, kEnginePage)};
     }
-    if (const FaultEdge* const edge = stage_->edge()) {
-      load.writers = {edge->mysql()};
-      load.open = [this](const auto& address, absl::Duration patience) {
-        return kept_.Open(address, patience);
-      };
-      load.doors = {{OpenOverHttp, {edge->http()}}};
-      load.readers.clear();
-      load.writers_move = false;
-      load.reads_near = true;
-    }
+    if (stage_->edge() != nullptr) UseEdges(&load);
     load.has_exact_lsns = !stage_->is_binlog();
     load.clients = options_.clients;
     // Rounds are streams of their own: round n of seed s is round 1 of seed s + n - 1.
@@ -162,9 +174,10 @@ class Run {
     const absl::Status played = player.Play(number, seed);
     if (!played.ok()) result_.facts.error = played.ToString();
     result_.rounds.push_back(player.round());
-    if (const int lost = kept_.lost(); lost > 0) {
+    for (const auto& [edge, kept] : kept_) {
+      if (kept.lost() == 0) continue;
       result_.rounds.back().anomalies.push_back(
-          {"connection-lost", Text("the edge has lost ", lost, " of its clients")});
+          {"connection-lost", Text(edge, " has lost ", kept.lost(), " of its clients")});
     }
     next_load_.first_key = player.load().next_key();
     next_load_.first_value = player.load().next_value();
@@ -206,7 +219,7 @@ class Run {
   std::unique_ptr<Stage> stage_;
   std::atomic<bool> has_stage_ = false;
   std::unique_ptr<cli::EndOnSignal> end_on_signal_;  // ends before the stage
-  KeptConnections kept_;                             // to an edge
+  std::map<std::string, KeptConnections> kept_;      // by edge
   LoadOptions next_load_;
   std::vector<Closed> closed_;
 };

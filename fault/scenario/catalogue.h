@@ -18,6 +18,8 @@ Plan AzOutage(const Topology& topology, absl::Duration span, Prng* prng);
 Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng);
 // The writer dies, and a reader takes its place.
 Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng);
+// The writer is paused, and resumes after a reader has taken its place.
+Plan WriterPaused(const Topology& topology, absl::Duration span, Prng* prng);
 // With it all readers but one, and two of the six segments.
 Plan ZoneLost(const Topology& topology, absl::Duration span, Prng* prng);
 // One reader keeps four good members, and all else is drawn.

@@ -16,12 +16,6 @@ Plan Succeeded(Step harm, std::vector<std::string> successors) {
   return {std::move(harm), {.fault = Fault::kSucceed, .targets = std::move(successors)}};
 }
 
-Plan Paused(const Topology& topology, absl::Duration span, Prng* prng) {
-  return Succeeded(
-      {.fault = Fault::kPause, .targets = {topology.writer}, .lasting = Share(span, 10, 60, prng)},
-      topology.readers);
-}
-
 // Clients and readers still reach it.
 Plan CutOffFromStorage(const Topology& topology, absl::Duration span, Prng* prng) {
   return Succeeded({.fault = Fault::kPartition,
@@ -55,6 +49,12 @@ Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng) {
       topology.readers);
 }
 
+Plan WriterPaused(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Succeeded(
+      {.fault = Fault::kPause, .targets = {topology.writer}, .lasting = Share(span, 10, 60, prng)},
+      topology.readers);
+}
+
 Plan ZoneLost(const Topology& topology, absl::Duration span, Prng* prng) {
   std::vector<std::string> targets = topology.zones[prng->Below(topology.zones.size())].nodes;
   const std::string& successor = PickOf(topology.readers, prng);
@@ -76,7 +76,7 @@ std::vector<Scenario> FailoverScenarios() {
       {"failover-pause",
        "The writer is paused, a reader takes over automatically, the old writer resumes as a "
        "reader.",
-       Paused, kByThemselves},
+       WriterPaused, kByThemselves},
       {"failover-cut-off",
        "The writer reaches no storage node: a reader takes its place, and clients go there.",
        CutOffFromStorage, kOverLinks},

@@ -10,7 +10,9 @@ namespace {
 
 constexpr Needs kTwo{.promotes = true, .fails_over = true, .regions = true};
 // In each of them somebody can take the place of who writes, or keeps the log.
-constexpr Needs kBehindAnEdge{.fails_over = true, .regions = true, .edge = true};
+constexpr Needs kBehindAnEdge{
+    .fails_over = true, .regions = true, .edge = true, .reads_near = true};
+constexpr Needs kBehindTwoEdges{.readers = 1, .fails_over = true, .regions = true, .edge = true};
 constexpr Needs kTwoWithReaders{
     .readers = 1, .promotes = true, .fails_over = true, .regions = true};
 
@@ -174,6 +176,14 @@ std::vector<Scenario> RegionScenarios() {
        RoutesChange,
        kBehindAnEdge,
        {.reads_go_on = true}},
+      {"edge-pair-failover",
+       "Behind two edges the writer is paused, and a reader takes its place: every read at either "
+       "edge sees all acknowledged commits.",
+       WriterPaused, kBehindTwoEdges},
+      {"edge-pair-promotion",
+       "Behind two edges another region is promoted, and then the first one again: every read at "
+       "either edge sees all acknowledged commits.",
+       ThereAndBack, kBehindTwoEdges},
   };
 }
 

@@ -95,7 +95,8 @@ struct Needs {
   bool promotes = false;    // one of them: clients look for the writer among all compute nodes
   bool fails_over = false;  // they take the writer's place by themselves; else only when told to
   bool regions = false;     // a second region, which reads; clients go to both
-  bool edge = false;        // an edge in front of them, which clients go to instead
+  bool edge = false;        // two edges in front of them, which clients go to instead
+  bool reads_near = false;  // only one edge, which has --reads-from nearest
   bool preload = false;     // the library with which servers fail halfway
   bool caches = false;      // the disks have a volatile write cache, which takes FUSE
   uint64_t small_disk_bytes = 0;  // If set, each fault lasts until more than this is written.

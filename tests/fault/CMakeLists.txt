@@ -18,7 +18,7 @@ sextant_cases(fault_scenarios_test LONG MATCHING AllFeaturesWork ShardFaultsTest
               "IsExplained/(bit_flips|damaged_tables|silent_connection|hung_disk|stopped_thread|clock_step)")
 # Two regions have at least fourteen processes, so only their promotions run beside other tests.
 sextant_cases(fault_scenarios_test USES idle_machine MATCHING ShippedLimitsTest IsExplained/failover_drawn
-              "IsExplained/region_(link|zone|failover|lost)" "IsExplained/edge_(link|writer_link|distances|lost|routes)")
+              "IsExplained/region_(link|zone|failover|lost)" "IsExplained/edge_(link|writer_link|distances|lost|routes|pair_failover)")
 sextant_test(random_sessions_test RPC LONG USES load LABELS integration
              SOURCES random_session.cc random_sessions_test.cc
              DEPS sextant_fault_testing)

@@ -35,7 +35,7 @@ for scenario in pause-random partition-node partition-pair partition-one-way par
   play "$scenario" 30 3
 done
 for scenario in region-promotion region-link region-zone region-failover region-lost edge-link edge-writer-link \
-  edge-distances \
+  edge-distances edge-pair-failover edge-pair-promotion \
   edge-promotion edge-lost edge-routes; do
   play "$scenario" 20 6
 done
