@@ -20,11 +20,13 @@ sextant_library(sextant_operations RPC
           operations/backup/import_file.cc operations/backup/restore.cc operations/backup/shard_archive.cc
           operations/backup/storage_export.cc operations/backup/work_folder.cc operations/cluster/cluster.cc
           operations/cluster/cluster_edge.cc operations/cluster/cluster_start.cc operations/cluster/downgrade_check.cc
-          operations/cluster/edge_routes.cc operations/cluster/locked_cluster.cc operations/cluster/locked_remote.cc
-          operations/cluster/node_drain.cc operations/cluster/node_roles.cc operations/cluster/remote.cc
-          operations/cluster/remote_adoption.cc operations/cluster/rolling_restart.cc operations/databases/branches.cc
-          operations/databases/database_views.cc operations/databases/named_databases.cc
-          operations/databases/scratch_volume.cc operations/databases/shard_access.cc operations/regions/region_list.cc
+          operations/cluster/edge_routes.cc operations/cluster/local_upgrade.cc operations/cluster/locked_cluster.cc
+          operations/cluster/locked_remote.cc operations/cluster/node_drain.cc operations/cluster/node_roles.cc
+          operations/cluster/remote.cc operations/cluster/remote_adoption.cc operations/cluster/remote_upgrade.cc
+          operations/cluster/rolling_restart.cc operations/cluster/segment_change.cc operations/cluster/upgrade.cc
+          operations/cluster/volume_repair.cc operations/databases/branches.cc operations/databases/database_views.cc
+          operations/databases/named_databases.cc operations/databases/scratch_volume.cc
+          operations/databases/shard_access.cc operations/regions/local_rejoin.cc operations/regions/region_list.cc
           operations/regions/region_reads.cc operations/regions/region_rejoin.cc operations/regions/region_relay.cc
           operations/regions/region_start.cc operations/regions/remote_regions.cc operations/regions/remote_rejoin.cc
           operations/users/shard_login.cc operations/users/user_table.cc operations/users/user_transaction.cc
@@ -42,10 +44,10 @@ sextant_binary(sextant RPC
           command/config_file.cc command/consumer_command.cc command/database_command.cc command/database_verbs.cc
           command/events_command.cc command/fault_command.cc command/fleet_command.cc command/log_command.cc
           command/misc_command.cc command/node_command.cc command/ping_command.cc command/postgres_command.cc
-          command/postgres_status.cc command/promote_command.cc command/region_command.cc command/route_command.cc
-          command/route_options.cc command/segment_command.cc command/session_command.cc command/set_up_command.cc
-          command/shard_command.cc command/sql_command.cc command/upgrade_command.cc command/usage_error.cc
-          command/user_command.cc command/volume_command.cc command/volume_file_command.cc
+          command/postgres_status.cc command/promote_command.cc command/region_command.cc command/rejoin_command.cc
+          command/route_command.cc command/route_options.cc command/segment_command.cc command/session_command.cc
+          command/set_up_command.cc command/shard_command.cc command/sql_command.cc command/upgrade_command.cc
+          command/usage_error.cc command/user_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc
           log/print_records.cc
   DEPS sextant_fault_operations sextant_generators sextant_operations sextant_postgres)
@@ -55,7 +57,8 @@ sextant_test(cli_test RPC WHOLE
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_services sextant_sql_testing)
 sextant_test(operations_test RPC WHOLE
-             SOURCES operations/cluster/rolling_restart_test.cc
+             SOURCES operations/cluster/rolling_restart_test.cc operations/cluster/upgrade_test.cc
+                     operations/regions/region_rejoin_test.cc
              DEPS sextant_operations)
 sextant_command_test(log_command_test USES cluster LABELS integration
                      COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3

@@ -90,7 +90,7 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
   }
   ASSIGN_OR_RETURN(admin::ClusterStatus cluster, ClusterOf(options)->GatherStatus());
   std::vector<DatabaseView> others;
-  if (options.endpoints.empty() || (options.remote != nullptr && options.database.empty())) {
+  if (options.endpoints.empty() || (!options.has_given_endpoints() && options.database.empty())) {
     ASSIGN_OR_RETURN(others, ObserveDatabases(options, /*with_main=*/false));
   }
   if (cluster.writer.status.has_archive()) {

@@ -13,14 +13,12 @@
 #include "cli/operations/backup/dormant_settings.h"
 #include "cli/operations/databases/branches.h"
 #include "client/admin/named_consumers.h"
-#include "client/session.h"
 #include "common/base/byte_size.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
-#include "sql/request/database_settings.h"
 #include "sql/request/named_consumer.h"
 
 namespace sextant::cli {
@@ -129,23 +127,6 @@ absl::Status RunConsumerList(const GlobalOptions& options) {
 }
 
 }  // namespace
-
-// In a database without the table of settings they are all off, so setting one only creates it.
-absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
-                           std::vector<client::Value> parameters, absl::Duration timeout) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  const auto session = client::Client(endpoints).NewSession();
-  ASSIGN_OR_RETURN(const client::Reply tables, session->Execute(sql::kHasSettingsTable));
-  client::Request request;
-  request.timeout = timeout;
-  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
-    request.statements = {{sql::AlterDatabaseSql({{"foreign_keys", false}}), {}}};
-    RETURN_IF_ERROR(session->Execute(request).status());
-  }
-  request.statements = {{sql, std::move(parameters)}};
-  request.manages_users = true;
-  return session->Execute(std::move(request)).status();
-}
 
 void AddConsumerCommands(args::Command* app, Cli* cli) {
   static ConsumerFlags flags;  // lives as long as the callbacks that read it

@@ -6,9 +6,12 @@
 #include <future>
 #include <set>
 
+#include "absl/strings/str_join.h"
 #include "cli/operations/cluster/cluster_start.h"
 #include "cli/operations/cluster/remote.h"
 #include "cli/operations/cluster/rolling_restart.h"
+#include "cli/operations/cluster/upgrade.h"
+#include "cli/operations/regions/region_rejoin.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/rpc/status_wire.h"
@@ -168,6 +171,28 @@ class ClusterInFolder final : public Cluster {
     if (are_targets && state.edge.has_value()) names.insert(kEdgeName);
     if (are_targets) names.insert("all");
     return std::vector<std::string>(names.begin(), names.end());
+  }
+
+  absl::StatusOr<GlobalOptions> OptionsOfSelected() const override { return options_; }
+
+  // Each database has a folder of its own, so --dir suffices.
+  std::string FlagsOfSelected() const override {
+    return options_.endpoints.empty()
+               ? Text(" --dir ", options_.dir)
+               : Text(" --endpoints ", absl::StrJoin(options_.endpoints, ","));
+  }
+
+  std::string HowToStartComputeNodes() const override {
+    return "`sextant cluster start writer --no-wait`";
+  }
+
+  absl::StatusOr<std::unique_ptr<RejoiningRegion>> LockRegion(const RejoinFlags& flags) override {
+    return LockLocalRegion(options_, flags);
+  }
+
+  absl::StatusOr<std::unique_ptr<ProgramChange>> LockForUpgrade(
+      const UpgradeFlags& flags) override {
+    return LockLocalUpgrade(options_, flags);
   }
 
   std::vector<std::string> DatabasesToRestart() const override { return {""}; }

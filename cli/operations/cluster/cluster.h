@@ -1,6 +1,7 @@
 // Cluster: what commands ask of a cluster, be it local (cluster.cc) or of agents (remote.cc).
 //
-// No method takes the cluster's lock. LockedCluster does, to create and drop databases.
+// Only the methods that say so take the cluster's lock. LockedCluster holds it to create and drop
+// databases.
 #pragma once
 
 #include <memory>
@@ -12,6 +13,11 @@
 #include "client/database_list.h"
 
 namespace sextant::cli {
+
+class ProgramChange;
+class RejoiningRegion;
+struct RejoinFlags;
+struct UpgradeFlags;
 
 // If neither is set, the names of machines, zones and edges are meant too.
 struct NodeKinds {
@@ -46,6 +52,40 @@ class Cluster {
   // Empty: the cluster is not known to be one of several regions.
   virtual std::string RegionName() const = 0;
   virtual absl::StatusOr<std::vector<std::string>> NodeNames(const NodeKinds& only) const = 0;
+
+  // Reads the catalog again, if there is one.
+  virtual absl::Status Refresh() { return absl::OkStatus(); }
+  // A controller places segments, drops expired branches and releases their holds. Without one, the
+  // commands do that.
+  virtual bool HasController() const { return false; }
+  virtual bool ArchivesNewDatabases() const { return false; }
+  // Warns of volumes on the storage nodes that belong to no database.
+  virtual void WarnOfUnlistedVolumes() const {}
+
+  // These lead to the database that the command is about: its options, and the flags for a command
+  // that is printed.
+  virtual absl::StatusOr<GlobalOptions> OptionsOfSelected() const = 0;
+  virtual std::string FlagsOfSelected() const = 0;
+  virtual absl::StatusOr<GlobalOptions> OptionsOfCatalog() const {
+    return absl::NotFoundError("the cluster has no catalog");
+  }
+  virtual std::string HowToStartComputeNodes() const = 0;
+
+  // These tell the controller of a segment that the operator moves (segment_change.h).
+  virtual absl::Status RecordMoveRequest(uint64_t /*id*/, const std::string& /*to*/) {
+    return absl::OkStatus();
+  }
+  virtual void EraseMoveRequest(uint64_t /*id*/) {}
+  virtual absl::Status RecordMove(uint32_t /*pg*/, const std::string& /*from*/,
+                                  const std::string& /*to*/) {
+    return absl::OkStatus();
+  }
+
+  // The results hold the lock for the steps of region_rejoin.h and upgrade.h. The cluster outlives
+  // them.
+  virtual absl::StatusOr<std::unique_ptr<RejoiningRegion>> LockRegion(const RejoinFlags& flags) = 0;
+  virtual absl::StatusOr<std::unique_ptr<ProgramChange>> LockForUpgrade(
+      const UpgradeFlags& flags) = 0;
 
   // The steps of rolling_restart.h, for which a local cluster needs GlobalOptions::locked. Each
   // local database has a folder of its own, so a local cluster names only one, as "".

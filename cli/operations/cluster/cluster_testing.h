@@ -2,11 +2,14 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cli/operations/cluster/cluster.h"
+#include "cli/operations/cluster/upgrade.h"
+#include "cli/operations/regions/region_rejoin.h"
 #include "common/base/status.h"
 
 namespace sextant::cli {
@@ -57,6 +60,20 @@ class FakeCluster : public Cluster {
   std::string RegionName() const override { return region; }
   absl::StatusOr<std::vector<std::string>> NodeNames(const NodeKinds& /*only*/) const override {
     return absl::UnimplementedError("no operation asks for the names");
+  }
+
+  absl::StatusOr<GlobalOptions> OptionsOfSelected() const override { return GlobalOptions(); }
+  std::string FlagsOfSelected() const override { return ""; }
+  std::string HowToStartComputeNodes() const override { return ""; }
+  absl::StatusOr<std::unique_ptr<RejoiningRegion>> LockRegion(
+      const RejoinFlags& /*flags*/) override {
+    if (rejoining == nullptr) return absl::AbortedError("another command has the lock");
+    return std::move(rejoining);
+  }
+  absl::StatusOr<std::unique_ptr<ProgramChange>> LockForUpgrade(
+      const UpgradeFlags& /*flags*/) override {
+    if (program_change == nullptr) return absl::AbortedError("another command has the lock");
+    return std::move(program_change);
   }
 
   std::vector<std::string> DatabasesToRestart() const override {
@@ -110,6 +127,8 @@ class FakeCluster : public Cluster {
   std::vector<ListedDatabase> databases;
   std::vector<client::DatabaseEntry> volumes_of_main;
   std::string region;
+  std::unique_ptr<RejoiningRegion> rejoining;
+  std::unique_ptr<ProgramChange> program_change;
   std::vector<ClusterServer> servers;
   std::map<std::string, WriterAnswer> leaders;  // by database
 };

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "common/base/features.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -44,13 +45,6 @@ absl::StatusOr<Losses> IgnoredSettings(const ClusterState& state, const Binaries
   return losses;
 }
 
-FeatureSet OwnFeatures() { return absl::StrSplit(feature::kAll, ' '); }
-
-void AddMissingFeatures(const FeatureSet& had, const FeatureSet& has, Losses* losses) {
-  const FeatureSet missing = MissingFeatures(had, has);
-  if (!missing.empty()) losses->push_back("the programs lack: " + absl::StrJoin(missing, ", "));
-}
-
 absl::Status RefuseLosses(const std::string& folder, const Losses& losses, bool is_forced) {
   if (is_forced || losses.empty()) {
     for (const std::string& loss : losses) std::cerr << "warning: " << loss << "\n";
@@ -65,21 +59,25 @@ absl::Status RefuseLosses(const std::string& folder, const Losses& losses, bool 
 
 }  // namespace
 
-absl::Status CheckChange(const ClusterState& state, const Binaries& target, bool is_forced) {
+absl::StatusOr<ProgramComparison> ComparePrograms(const ClusterState& state,
+                                                  const Binaries& target) {
   RETURN_IF_ERROR(CheckReleaseOf(target));
   RETURN_IF_ERROR(CheckReleaseOf(state));
-  ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
-  FeatureSet had = OwnFeatures();
-  had.insert(state.features.begin(), state.features.end());
-  ASSIGN_OR_RETURN(Losses losses, IgnoredSettings(state, target));
-  AddMissingFeatures(had, has, &losses);
-  return RefuseLosses(target.folder, losses, is_forced);
+  ProgramComparison programs{.folder = target.folder,
+                             .had = FeatureSet(state.features.begin(), state.features.end())};
+  ASSIGN_OR_RETURN(programs.has, FeaturesOf(target));
+  ASSIGN_OR_RETURN(programs.ignored_settings, IgnoredSettings(state, target));
+  return programs;
 }
 
-absl::Status CheckFeatures(const std::string& folder, const FeatureSet& has, bool is_forced) {
-  Losses losses;
-  AddMissingFeatures(OwnFeatures(), has, &losses);
-  return RefuseLosses(folder, losses, is_forced);
+absl::Status CheckDowngrade(const ProgramComparison& programs, bool is_forced) {
+  FeatureSet had = absl::StrSplit(feature::kAll, ' ');
+  had.insert(programs.had.begin(), programs.had.end());
+  const FeatureSet missing = MissingFeatures(had, programs.has);
+  Losses losses = programs.ignored_settings;
+  if (!missing.empty()) losses.push_back("the programs lack: " + absl::StrJoin(missing, ", "));
+  const absl::Status refusal = RefuseLosses(programs.folder, losses, is_forced);
+  return programs.part.empty() ? refusal : ErrorAbout(programs.part, refusal);
 }
 
 }  // namespace sextant::cli

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -15,13 +16,17 @@
 #include "agent/client/agent_calls.h"
 #include "agent/core/archiving.h"
 #include "agent/core/branches.h"
+#include "agent/core/drain.h"
 #include "agent/core/locations.h"
 #include "agent/core/records.h"
+#include "agent/core/targets.h"
 #include "agent/local/machine_processes.h"
 #include "agent/server/ports.h"
 #include "agent/status/machines.h"
 #include "agent/status/placement.h"
 #include "cli/operations/cluster/rolling_restart.h"
+#include "cli/operations/cluster/upgrade.h"
+#include "cli/operations/regions/region_rejoin.h"
 #include "client/admin/cluster_poll.h"
 #include "client/admin/status_client.h"
 #include "client/database_login.h"
@@ -209,6 +214,67 @@ class ClusterWithAgents final : public Cluster {
       }
     }
     return names;
+  }
+
+  absl::Status Refresh() override { return cluster_.Refresh(); }
+  bool HasController() const override { return true; }
+  bool ArchivesNewDatabases() const override { return cluster_.catalog().has_archive(); }
+  void WarnOfUnlistedVolumes() const override { WarnOfUnknownVolumes(cluster_); }
+
+  absl::StatusOr<GlobalOptions> OptionsOfSelected() const override {
+    return OptionsOfRemoteDatabase(options_, options_.database);
+  }
+
+  std::string FlagsOfSelected() const override {
+    return Text(" --dir ", options_.dir,
+                options_.database.empty() ? "" : " --database " + options_.database);
+  }
+
+  absl::StatusOr<GlobalOptions> OptionsOfCatalog() const override {
+    return OptionsOfRemoteDatabase(options_, kCatalogDatabase);
+  }
+
+  std::string HowToStartComputeNodes() const override {
+    return "`sextant node list` shows them; new ones start once `--database _catalog` is repaired";
+  }
+
+  // Lets a drain of the new node wait for the request (agent/core/drain.h). Segments must be
+  // replaceable while the catalog is down, so then only its last copy is checked.
+  absl::Status RecordMoveRequest(uint64_t id, const std::string& to) override {
+    const auto record = std::bind_front(fleet::RecordMoveRequest, id, to);
+    cluster_.Refresh().IgnoreError();
+    if (fleet::HasCatalogWriter(cluster_.state())) {
+      absl::Status recorded = cluster_.Update(record);
+      if (!absl::IsUnavailable(recorded)) return recorded;
+    }
+    fleet::Catalog copy = cluster_.catalog();
+    return record(&copy);
+  }
+
+  // A record that stays only delays a drain.
+  void EraseMoveRequest(uint64_t id) override {
+    if (!std::ranges::contains(cluster_.catalog().move_requests(), id, &v1::MoveRequest::id))
+      return;
+    const auto erase = [id](fleet::Catalog* catalog) {
+      fleet::EraseMoveRequest(id, catalog);
+      return absl::OkStatus();
+    };
+    cluster_.Update(erase).IgnoreError();
+  }
+
+  absl::Status RecordMove(uint32_t pg, const std::string& from, const std::string& to) override {
+    return cluster_.Update([&](fleet::Catalog* catalog) {
+      return fleet::RecordMove(options_.database_or_main(), pg, from, to, catalog);
+    });
+  }
+
+  absl::StatusOr<std::unique_ptr<RejoiningRegion>> LockRegion(const RejoinFlags& flags) override {
+    return LockRegionOfAgents(&cluster_, flags);
+  }
+
+  absl::StatusOr<std::unique_ptr<ProgramChange>> LockForUpgrade(
+      const UpgradeFlags& flags) override {
+    return LockUpgradeOfAgents(options_, flags);
   }
 
   std::vector<std::string> DatabasesToRestart() const override {

@@ -10,9 +10,11 @@
 #include "cli/operations/cluster/cluster.h"
 #include "cli/operations/databases/named_databases.h"
 #include "client/admin/branches.h"
+#include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/thread.h"
+#include "sql/request/database_settings.h"
 
 namespace sextant::cli {
 namespace {
@@ -35,6 +37,23 @@ absl::StatusOr<std::set<std::string>> HoldsInUse(const GlobalOptions& options) {
 GlobalOptions OfWholeCluster(GlobalOptions options) {
   options.dir = WholeCluster(options.dir);
   return options;
+}
+
+// In a database without the table of settings they are all off, so setting one only creates it.
+absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
+                           std::vector<client::Value> parameters, absl::Duration timeout) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  const auto session = client::Client(endpoints).NewSession();
+  ASSIGN_OR_RETURN(const client::Reply tables, session->Execute(sql::kHasSettingsTable));
+  client::Request request;
+  request.timeout = timeout;
+  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
+    request.statements = {{sql::AlterDatabaseSql({{"foreign_keys", false}}), {}}};
+    RETURN_IF_ERROR(session->Execute(request).status());
+  }
+  request.statements = {{sql, std::move(parameters)}};
+  request.manages_users = true;
+  return session->Execute(std::move(request)).status();
 }
 
 absl::Status AwaitOwnPages(const GlobalOptions& options, const char* purpose) {
@@ -90,8 +109,8 @@ void ReleaseHold(const GlobalOptions& options, const volume::BranchOrigin& origi
     if (admin::ReleaseParent(parent.endpoints, hold, kHoldReleaseTimeout).ok()) return;
     std::cerr << "warning: " << parent.name << " does not answer, and may keep its log for "
               << branch
-              << (options.remote != nullptr ? " until it does\n"
-                                            : " until the next `sextant branch list`\n");
+              << (ClusterOf(options)->HasController() ? " until it does\n"
+                                                      : " until the next `sextant branch list`\n");
   }
 }
 
@@ -105,7 +124,7 @@ absl::Status ReleaseUnusedHolds(const GlobalOptions& options, const std::string&
 }
 
 void SweepHolds(const GlobalOptions& options, const std::vector<DatabaseView>& databases) {
-  if (options.remote != nullptr) return;
+  if (ClusterOf(options)->HasController()) return;
   const auto used = HoldsInUse(options);
   for (const DatabaseView& parent : databases) {
     if (!used.ok() || admin::UnusedHolds(parent.consumers, *used).empty()) continue;
@@ -132,7 +151,7 @@ void WarnOfUserInBranches(const GlobalOptions& options, const std::string& user)
 }
 
 void DropExpiredBranches(const GlobalOptions& options) {
-  if (options.remote != nullptr) return;
+  if (ClusterOf(options)->HasController()) return;
   const auto databases = ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/false);
   for (const auto& [database, running] : databases.value_or(std::vector<ListedDatabase>())) {
     if (!database.branch.has_value() || !database.branch->IsExpiredAt(absl::Now())) continue;

@@ -39,8 +39,8 @@ void WarnOfUserInBranches(const GlobalOptions& options, const std::string& user)
 // `options` with the folder of the whole cluster, in place of that of one database.
 GlobalOptions OfWholeCluster(GlobalOptions options);
 
-// Runs a statement of sql/request/named_consumer.h (consumer_command.cc). Without a timeout, it
-// waits for as long as the holder of the write lock makes progress.
+// Runs a statement of sql/request/named_consumer.h. Without a timeout, it waits for as long
+// as the holder of the write lock makes progress.
 absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
                            std::vector<client::Value> parameters,
                            absl::Duration timeout = absl::ZeroDuration());

@@ -1,10 +1,11 @@
-// `sextant region rejoin` for a region of agents.
+// RejoiningRegion for a region of agents.
 //
 // The storage nodes also hold the region's catalog, so they give up only the segments of main, one
 // node at a time. The catalog records each step, so an interrupted command can be repeated.
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
+#include <memory>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -51,25 +52,69 @@ absl::Status ResumeUnemptied(fleet::RemoteCluster* region, int64_t lock) {
   return region->Update(resume, lock);
 }
 
-class RemoteRejoin {
+class RegionOfAgents final : public RejoiningRegion {
  public:
-  RemoteRejoin(fleet::RemoteCluster* region, int64_t lock, PrimaryRegion primary, RejoinFlags flags)
-      : region_(*region), lock_(lock), primary_(std::move(primary)), flags_(std::move(flags)) {}
+  // `region` is one of `regions`.
+  RegionOfAgents(ReachedRegions regions, fleet::RemoteCluster* region,
+                 std::unique_ptr<fleet::HeldLock> lock, PrimaryRegion primary, RejoinFlags flags)
+      : regions_(std::move(regions)),
+        region_(*region),
+        lock_(std::move(lock)),
+        primary_(std::move(primary)),
+        flags_(std::move(flags)) {}
 
-  // Afterwards the region's compute nodes start, on segments that can follow or on none.
-  absl::Status Prepare(Rejoined* done) {
+  const PrimaryRegion& primary() const override { return primary_; }
+
+  absl::StatusOr<bool> BeginRound() override {
     RETURN_IF_ERROR(ChangeMain([](fleet::DatabaseRecord*) {}));  // reads the committed catalog
-    if (!main().is_emptying()) {
-      const absl::Status decided = Decide(done);
-      if (!decided.ok() || !main().is_emptying()) {
-        const absl::Status resumed = ResumeUnemptied(&region_, lock_);
-        return decided.ok() ? resumed : decided;
-      }
-    }
-    RETURN_IF_ERROR(EmptyStorage());
-    done->has_emptied = true;
-    return Reopen();
+    return main().is_emptying();
   }
+
+  absl::StatusOr<compute::RejoinPlan> Plan() override {
+    return PlanRejoinOf(fleet::AddressesOf(StorageNodes()), primary_);
+  }
+
+  absl::Status StopComputeNodes() override {
+    // The export would fail, and the nodes would have stopped for nothing.
+    if (std::error_code error;
+        !flags_.file.empty() && std::filesystem::exists(flags_.file, error)) {
+      return absl::AlreadyExistsError(Text(flags_.file, " exists: name another file for --export"));
+    }
+    RETURN_IF_ERROR(Await([this] { return CheckMachines(/*needs_main_stopped=*/false); }));
+    std::cerr << "stopping the compute nodes of " << flags_.region << "\n";
+    RETURN_IF_ERROR(
+        ChangeMain([](auto* main) { main->set_state(fleet::DatabaseRecord::REJOINING); }));
+    return Await([this] { return CheckMachines(/*needs_main_stopped=*/true); });
+  }
+
+  absl::Status Export(VolumeEpoch /*epoch*/) override {
+    std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
+    const StoredVolume stored{fleet::AddressesOf(StorageNodes())};
+    return ExportFromStorage(stored, flags_.file, file::Existing::kKeep).status();
+  }
+
+  absl::Status EmptyStorage() override {
+    if (!main().is_emptying()) {
+      RETURN_IF_ERROR(ChangeMain([](auto* main) { main->set_is_emptying(true); }));
+    }
+    RETURN_IF_ERROR(Await([this] { return CheckMachines(/*needs_main_stopped=*/true); }));
+    std::cerr << "emptying the storage nodes of " << flags_.region << "\n";
+    const std::vector<ClusterServer> nodes = CopiesOf(StorageNodes());
+    // An agent obeys only while its own catalog says so.
+    RETURN_IF_ERROR(AwaitCatalogAtAgents(&region_, absl::Now() + kRejoinStepTimeout));
+    for (const ClusterServer& node : nodes) {
+      RETURN_IF_ERROR(RestartAtAgent(&region_, node, {kRejoinStepTimeout}, /*discards_main=*/true));
+    }
+    return absl::OkStatus();
+  }
+
+  void Abandon() override { ResumeUnemptied(&region_, lock_->id()).IgnoreError(); }
+
+  absl::Status StartNodes() override {
+    return main().is_emptying() ? Reopen() : ResumeUnemptied(&region_, lock_->id());
+  }
+
+  absl::StatusOr<admin::RegionViews> Observe() override { return ObserveRegions(regions_.all); }
 
  private:
   const fleet::DatabaseRecord& main() const {
@@ -88,7 +133,7 @@ class RemoteRejoin {
       change(main);
       return absl::OkStatus();
     };
-    return region_.Update(apply, lock_);
+    return region_.Update(apply, lock_->id());
   }
 
   // A machine that is left out would come back with the old segments, or with the old writer.
@@ -114,44 +159,6 @@ class RemoteRejoin {
     return absl::OkStatus();
   }
 
-  // Sets is_emptying if the region cannot follow with what it holds.
-  absl::Status Decide(Rejoined* done) {
-    const auto plan = [this] {
-      return PlanRejoinOf(fleet::AddressesOf(StorageNodes()), primary_, flags_);
-    };
-    ASSIGN_OR_RETURN(const compute::RejoinPlan first, plan());
-    if (!first.must_empty) return absl::OkStatus();
-    if (std::error_code error;
-        !flags_.file.empty() && std::filesystem::exists(flags_.file, error)) {
-      return absl::AlreadyExistsError(Text(flags_.file, " exists: name another file for --export"));
-    }
-    RETURN_IF_ERROR(Await([this] { return CheckMachines(/*needs_main_stopped=*/false); }));
-    std::cerr << "stopping the compute nodes of " << flags_.region << "\n";
-    RETURN_IF_ERROR(
-        ChangeMain([](auto* main) { main->set_state(fleet::DatabaseRecord::REJOINING); }));
-    RETURN_IF_ERROR(Await([this] { return CheckMachines(/*needs_main_stopped=*/true); }));
-    RETURN_IF_ERROR(plan().status());  // an outdated writer may have committed meanwhile
-    if (!flags_.file.empty()) {
-      std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
-      const StoredVolume stored{fleet::AddressesOf(StorageNodes())};
-      RETURN_IF_ERROR(ExportFromStorage(stored, flags_.file, file::Existing::kKeep).status());
-      done->has_exported = true;
-    }
-    return ChangeMain([](auto* main) { main->set_is_emptying(true); });
-  }
-
-  absl::Status EmptyStorage() {
-    RETURN_IF_ERROR(Await([this] { return CheckMachines(/*needs_main_stopped=*/true); }));
-    std::cerr << "emptying the storage nodes of " << flags_.region << "\n";
-    const std::vector<ClusterServer> nodes = CopiesOf(StorageNodes());
-    // An agent obeys only while its own catalog says so.
-    RETURN_IF_ERROR(AwaitCatalogAtAgents(&region_, absl::Now() + kRejoinStepTimeout));
-    for (const ClusterServer& node : nodes) {
-      RETURN_IF_ERROR(RestartAtAgent(&region_, node, {kRejoinStepTimeout}, /*discards_main=*/true));
-    }
-    return absl::OkStatus();
-  }
-
   // As in a new region, the mirror creates its copy on the founders.
   absl::Status Reopen() {
     const auto place = [this](fleet::Catalog* catalog) -> absl::Status {
@@ -166,34 +173,32 @@ class RemoteRejoin {
       main.set_state(fleet::DatabaseRecord::OPENING);
       return absl::OkStatus();
     };
-    return Await([&] { return region_.Update(place, lock_); });
+    return Await([&] { return region_.Update(place, lock_->id()); });
   }
 
+  const ReachedRegions regions_;
   fleet::RemoteCluster& region_;
-  const int64_t lock_;
+  const std::unique_ptr<fleet::HeldLock> lock_;
   const PrimaryRegion primary_;
   const RejoinFlags flags_;
 };
 
 }  // namespace
 
-absl::StatusOr<Rejoined> RejoinUnderAgents(fleet::RemoteCluster* known, const RejoinFlags& flags) {
-  const ReachedRegions regions = ReachAllRegions(known);
+absl::StatusOr<std::unique_ptr<RejoiningRegion>> LockRegionOfAgents(fleet::RemoteCluster* known,
+                                                                    const RejoinFlags& flags) {
+  ReachedRegions regions = ReachAllRegions(known);
   fleet::RemoteCluster* region = known->catalog().region() == flags.region ? known : nullptr;
   if (const auto other = regions.others.find(flags.region); other != regions.others.end()) {
     RETURN_IF_ERROR(other->second.status());
     region = other->second->get();
   }
-  if (region == nullptr) {
-    return absl::InvalidArgumentError(
-        Text("no region '", flags.region, "': `sextant region list` shows the regions"));
-  }
-  const auto observe = [&regions] { return ObserveRegions(regions.all); };
-  ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(*region, "region rejoin"));
+  if (region == nullptr) return NoSuchRegion(flags.region);
+  ASSIGN_OR_RETURN(auto lock, fleet::HeldLock::Take(*region, "region rejoin"));
   // A writer that is busy or being replaced is missing from a single poll.
   absl::StatusOr<PrimaryRegion> primary;
   for (run::Poll poll(kFindPrimaryTimeout, absl::Milliseconds(200)); poll.Next();) {
-    const absl::StatusOr<admin::RegionViews> views = observe();
+    const absl::StatusOr<admin::RegionViews> views = ObserveRegions(regions.all);
     primary = views.ok() ? FindPrimaryRegion(*views, flags.region) : views.status();
     if (!absl::IsUnavailable(primary.status())) break;
   }
@@ -202,16 +207,8 @@ absl::StatusOr<Rejoined> RejoinUnderAgents(fleet::RemoteCluster* known, const Re
     ResumeUnemptied(region, lock->id()).IgnoreError();
     return primary.status();
   }
-  RemoteRejoin rejoin(region, lock->id(), *primary, flags);
-  Rejoined done{.primary = primary->name};
-  // A follower that is ahead takes two rounds if it was stopped: its mirror finds that out first.
-  for (int round = 0; round < 3 && !done.has_emptied; ++round) {
-    RETURN_IF_ERROR(rejoin.Prepare(&done));
-    ASSIGN_OR_RETURN(const bool follows, AwaitRegionFollowing(*primary, flags, observe));
-    if (follows) return done;
-  }
-  return absl::UnavailableError(
-      Text("region ", flags.region, " was replaced again meanwhile: repeat the command"));
+  return std::make_unique<RegionOfAgents>(std::move(regions), region, std::move(lock), *primary,
+                                          flags);
 }
 
 }  // namespace sextant::cli
