@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "absl/status/status.h"
 #include "cli/command/context.h"
+#include "cli/operations/databases/database_changes.h"
 #include "common/args/command.h"
 
 namespace sextant::cli {
@@ -14,6 +14,5 @@ void AddDatabaseVerbs(args::Command* noun, Cli* cli);  // create, list, drop
 
 // Adds --preset, whose value is checked when it is parsed.
 args::Option* AddPresetOption(args::Command* verb, std::string* preset);
-absl::Status ApplyPreset(const GlobalOptions& options, const std::string& preset);
 
 }  // namespace sextant::cli

@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "agent/client/agent_calls.h"
 #include "agent/core/records.h"
 #include "agent/server/agent_flags.h"
 #include "agent/status/machines.h"
 #include "agent/status/placement.h"
+#include "cli/operations/cluster/node_control.h"
 #include "cli/operations/cluster/node_drain.h"
 #include "cli/operations/cluster/remote.h"
 #include "common/base/status.h"
@@ -38,54 +38,16 @@ absl::Status ListNodes(const GlobalOptions& options, const NodeVerbFlags& /*flag
                      DrawMachinesAndServers(cluster->state()));
 }
 
-// `name`: NODE or DATABASE/NODE. The result is valid until the next refresh.
-absl::StatusOr<fleet::PlacedServer> FindNode(const fleet::RemoteCluster& cluster,
-                                             const std::string& name) {
-  std::vector<fleet::PlacedServer> found;
-  for (const fleet::MachineReport& machine : cluster.machines()) {
-    for (const fleet::ServerReport& server : machine.servers()) {
-      if (server.name() == name || Text(server.database(), "/", server.name()) == name) {
-        found.push_back({&machine, &server});
-      }
-    }
-  }
-  if (found.size() == 1) return found.front();
-  return absl::InvalidArgumentError(
-      found.empty() ? Text("no node is called '", name, "': `sextant node list` shows the nodes")
-                    : Text("several databases have a node ", name, ": write DATABASE/", name));
-}
-
 absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
-  ASSIGN_OR_RETURN(const fleet::PlacedServer node, FindNode(*cluster, flags.name));
-  if (node.server->is_held()) {
-    return absl::FailedPreconditionError(Text(flags.name, ": ", node.server->trouble()));
-  }
-  RETURN_IF_ERROR(RestartAtAgent(cluster, {node.machine->name(), *node.server},
-                                 {.timeout = absl::Milliseconds(flags.timeout_ms)}));
+  RETURN_IF_ERROR(RestartNamedNode(cluster, flags.name, absl::Milliseconds(flags.timeout_ms)));
   return PrintResult(options, {{"restarted", flags.name}}, Text("restarted ", flags.name, "\n"));
 }
 
 absl::Status SetNodeRunning(bool runs, const GlobalOptions& options, const NodeVerbFlags& flags) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
-  ASSIGN_OR_RETURN(const fleet::PlacedServer node, FindNode(*cluster, flags.name));
-  v1::SetRunningRequest request;
-  request.set_server(node.server->name());
-  request.set_database(node.server->database());
-  request.set_runs(runs);
-  request.set_accepts_folder(flags.is_without_disk);
-  RETURN_IF_ERROR(fleet::SetRunning(node.machine->address(), request));
-  const auto is_done = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(const fleet::PlacedServer now, FindNode(*cluster, flags.name));
-    const fleet::ServerReport& server = *now.server;
-    if (runs ? now.is_serving() && !server.is_held() : server.is_held() && server.pid() == 0) {
-      return absl::OkStatus();
-    }
-    if (!runs) return absl::UnavailableError(Text(flags.name, " has not stopped yet"));
-    return NotServingYet(flags.name, server);
-  };
-  RETURN_IF_ERROR(cluster->Await(absl::Now() + absl::Milliseconds(flags.timeout_ms), is_done,
-                                 ReportLastingWaits()));
+  RETURN_IF_ERROR(StartOrStopNode(cluster, flags.name, runs, flags.is_without_disk,
+                                  absl::Milliseconds(flags.timeout_ms)));
   const char* const done = runs ? "started" : "stopped";
   return PrintResult(options, {{done, flags.name}}, Text(done, " ", flags.name, "\n"));
 }

@@ -6,18 +6,15 @@
 #include "absl/time/clock.h"
 #include "cli/command/context.h"
 #include "cli/operations/regions/region_list.h"
+#include "cli/operations/regions/region_promotion.h"
 #include "cli/operations/regions/region_relay.h"
 #include "client/admin/compute_client.h"
-#include "client/admin/region_promotion.h"
 #include "client/admin/status_client.h"
 #include "common/base/format.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
-#include "common/rpc/status_wire.h"
-#include "common/run/deadline.h"
-#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -26,47 +23,15 @@ using Json = nlohmann::ordered_json;
 
 constexpr uint64_t kHighestEpochToExceed = 4'000'000'000;  // epochs have 32 bits
 
-struct RegionFlagsOfPromote {
-  std::string region;
-  bool force = false;
-  uint64_t above_epoch = 0;
-  int timeout_ms = 60'000;
-};
-
 absl::Status ShowRegions(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const admin::RegionViews regions, RegionsOf(options));
   std::cout << TextOf(regions, options);
   return admin::FirstRefusal(regions);
 }
 
-// A region whose writer has too low an epoch hands over first, so that it can be promoted again.
-absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
-                               const RegionFlagsOfPromote& flags, run::Deadline deadline) {
-  bool has_asked = false;
-  for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
-    ASSIGN_OR_RETURN(admin::RegionViews views, admin::PollRegions(addresses));
-    const admin::RegionView& view = views[flags.region];
-    const bool is_low = view.outdated_by != 0 || view.status.epoch() <= flags.above_epoch;
-    if (rpc::RoleOf(view.status) != RoleKind::kWriter || !is_low) return absl::OkStatus();
-    if (!rpc::IsOpen(view.status) && !has_asked) return absl::OkStatus();
-    if (!std::exchange(has_asked, true))
-      RETURN_IF_ERROR(admin::HandOver(view.address, admin::kControlTimeout));
-  }
-  return absl::UnavailableError(Text("region ", flags.region, " has not handed over yet"));
-}
-
 absl::Status PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& flags) {
   const absl::Time begin = absl::Now();
-  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, AddressesInRegions(options));
-  const run::Deadline deadline = begin + absl::Milliseconds(flags.timeout_ms);
-  if (flags.force) RETURN_IF_ERROR(EndOutdatedWriter(addresses, flags, deadline));
-  const auto say = [](const std::string& line) { std::cerr << line << "\n"; };
-  ASSIGN_OR_RETURN(const admin::RegionView promoted,
-                   admin::PromoteRegion(addresses, {.region = flags.region,
-                                                    .is_forced = flags.force,
-                                                    .above_epoch = flags.above_epoch,
-                                                    .deadline = deadline,
-                                                    .say = say}));
+  ASSIGN_OR_RETURN(const admin::RegionView promoted, MakeRegionPrimary(options, flags));
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
   Json vdl = promoted.status.vdl();
   if (promoted.is_replaced()) {  // it showed none before

@@ -1,5 +1,5 @@
 // ShardOperator runs one command after the other, each as a process of its own. The commands call
-// the product's shards/split in the order of cli/command/shard_command.cc.
+// the product's shards/split in the order of cli/operations/databases/shard_split.cc.
 #pragma once
 
 #include <memory>
