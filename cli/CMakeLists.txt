@@ -25,15 +25,15 @@ sextant_library(sextant_operations RPC
           operations/cluster/node_roles.cc operations/cluster/remote.cc operations/cluster/remote_adoption.cc
           operations/cluster/remote_upgrade.cc operations/cluster/rolling_restart.cc
           operations/cluster/segment_change.cc operations/cluster/set_up.cc operations/cluster/upgrade.cc
-          operations/cluster/volume_repair.cc operations/databases/branches.cc operations/databases/database_changes.cc
-          operations/databases/database_views.cc operations/databases/named_databases.cc
-          operations/databases/scratch_volume.cc operations/databases/shard_access.cc
-          operations/databases/shard_split.cc operations/regions/local_rejoin.cc operations/regions/region_list.cc
-          operations/regions/region_promotion.cc operations/regions/region_reads.cc operations/regions/region_rejoin.cc
-          operations/regions/region_relay.cc operations/regions/region_start.cc operations/regions/remote_regions.cc
-          operations/regions/remote_rejoin.cc operations/users/shard_login.cc operations/users/user_table.cc
-          operations/users/user_transaction.cc command/compute_nodes.cc command/context.cc command/engine_option.cc
-          command/terminal.cc command/time_options.cc
+          operations/cluster/volume_repair.cc operations/databases/branch_creation.cc operations/databases/branches.cc
+          operations/databases/database_changes.cc operations/databases/database_views.cc
+          operations/databases/named_databases.cc operations/databases/scratch_volume.cc
+          operations/databases/shard_access.cc operations/databases/shard_split.cc operations/regions/local_rejoin.cc
+          operations/regions/region_list.cc operations/regions/region_promotion.cc operations/regions/region_reads.cc
+          operations/regions/region_rejoin.cc operations/regions/region_relay.cc operations/regions/region_start.cc
+          operations/regions/remote_regions.cc operations/regions/remote_rejoin.cc operations/users/shard_login.cc
+          operations/users/user_table.cc operations/users/user_transaction.cc command/compute_nodes.cc
+          command/context.cc command/engine_option.cc command/terminal.cc command/time_options.cc
   DEPS sextant_agent sextant_archives sextant_backup sextant_binlog sextant_cli sextant_cluster sextant_cluster_client
        sextant_edge_routes sextant_fleet_client sextant_recovery sextant_rpc sextant_sessions sextant_shard_split
        absl::cleanup CURL::libcurl)
