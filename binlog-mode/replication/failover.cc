@@ -44,11 +44,17 @@ size_t PossibleHolders(const FailoverQuestion& question, std::optional<Gtid> gti
   return holders;
 }
 
-// Whether a transaction that `chosen` lacks may have been acknowledged.
-bool MayLose(const FailoverQuestion& question, const Candidate& chosen) {
+// The replicas that hold every acknowledged transaction.
+size_t AcksOf(const FailoverQuestion& question) {
+  if (question.may_be_unreplicated) return 0;
   size_t acks = question.acks;
   for (const Candidate& candidate : question.reachable) acks = FewestAcks(acks, candidate.acks);
-  if (acks == 0) return false;
+  return acks;
+}
+
+// Whether a transaction that `chosen` lacks may have been acknowledged.
+bool MayLose(const FailoverQuestion& question, const Candidate& chosen) {
+  const size_t acks = AcksOf(question);
   if (PossibleHolders(question, std::nullopt) >= acks) return true;
   for (const Candidate& other : question.reachable) {
     if (other.tenure < chosen.held) continue;
@@ -64,6 +70,7 @@ bool MayLose(const FailoverQuestion& question, const Candidate& chosen) {
 // What to do about a choice that may lose something.
 std::string Remedy(const FailoverQuestion& question, const FailoverChoice& choice,
                    const Candidate& longest) {
+  if (AcksOf(question) == 0) return "the source did not wait for replicas, so keep or restart it,";
   if (!choice.must_rewind.empty() && longest.name != choice.name) {
     return Text("promote ", longest.name, ", which holds more,");
   }

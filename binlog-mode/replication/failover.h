@@ -32,13 +32,13 @@ struct FailoverQuestion {
   size_t acks = 0;
   std::string wanted;  // a candidate's name; empty: the best one
   bool is_forced = false;
+  bool may_be_unreplicated = false;  // the old source may have answered without any replica
 };
 
 struct FailoverChoice {
   std::string name;
   GtidSet history;
-  // Names of reachable replicas that hold more, and must rewind it; only where forced or
-  // asynchronous.
+  // Names of reachable replicas that hold more, and must rewind it.
   std::vector<std::string> must_rewind;
   // Whether an acknowledged transaction may be missing; only where forced.
   bool may_lose_acknowledged = false;
@@ -50,7 +50,7 @@ struct FailoverChoice {
 // one lacks counts for nothing if that other one follows nobody as late as the tenure whose
 // beginning the chosen one holds: it was undone. Otherwise it may have been acknowledged if as many
 // replicas as `acks` may hold it: those that answered and do, and all that did not, or
-// that are not whole.
+// that are not whole. An asynchronous source may have acknowledged what no replica holds.
 //
 // FAILED_PRECONDITION: one that the choice lacks may have been acknowledged, or it is of an older
 // tenure and holds what the others do not (is_forced overrides both). DATA_LOSS: histories of one

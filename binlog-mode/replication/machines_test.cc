@@ -218,10 +218,19 @@ TEST(Failover, WhoDoesNotAnswerMayHoldMore) {
   question.is_forced = true;
   EXPECT_TRUE(ChooseSource(question)->may_lose_acknowledged);
   question.is_forced = false;
-  question.acks = 0;  // nothing was promised
-  EXPECT_OK(ChooseSource(question).status());
   question.acks = 2;  // needs both: the one that answers has everything
   EXPECT_OK(ChooseSource(question).status());
+}
+
+TEST(Failover, AnAsynchronousSourceMayHaveAnsweredWhatNoReplicaHolds) {
+  FailoverQuestion question{.reachable = {{"r1", History(5)}, {"r2", History(5)}}, .replicas = 2};
+  EXPECT_THAT(ChooseSource(question), StatusIs(absl::StatusCode::kFailedPrecondition));
+  question.acks = 1;
+  EXPECT_OK(ChooseSource(question).status());
+  question.may_be_unreplicated = true;
+  EXPECT_THAT(ChooseSource(question), StatusIs(absl::StatusCode::kFailedPrecondition));
+  question.is_forced = true;
+  EXPECT_TRUE(ChooseSource(question)->may_lose_acknowledged);
 }
 
 // Its folder was lost or seeded anew, and what it has so far is not all that it had acknowledged.

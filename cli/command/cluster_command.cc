@@ -405,7 +405,7 @@ void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
       ->check(args::Range(0, 15));
   verb->add_option("--semi-sync-acks", flags->settings.semi_sync_acks,
                    "Number of replicas that must have synced a commit before it is acknowledged "
-                   "(--mode binlog) [0].")
+                   "(--mode binlog) [1, or 0 without replicas].")
       ->check(args::Range(0, 15));
   const auto set_page = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);

@@ -113,10 +113,10 @@ void AddPromoteCommand(args::Command* app, Cli* cli) {
       Target::kDatabase, RunPromote, &flags);
   verb->add_option("node", flags.node,
                    "Name of the compute node to promote [the most up-to-date follower].");
-  verb->add_flag(
-      "--force", flags.force,
-      "Promotes a binlog replica even if too few other replicas answer or one of them is further "
-      "ahead. Acknowledged transactions may be lost; the command prints which.");
+  verb->add_flag("--force", flags.force,
+                 "Promotes a binlog replica even if replication is asynchronous, too few other "
+                 "replicas answer or one of them is further "
+                 "ahead. Acknowledged transactions may be lost; the command prints which.");
   verb->add_flag("--no-wait", flags.no_wait,
                  "Waits neither for a warm cache nor for the node to serve.");
   rpc::AddNumber(verb, "--timeout-ms", &flags.timeout_ms, "Time limit.", rpc::kAboveZero);

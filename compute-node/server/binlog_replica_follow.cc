@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "binlog-mode/replication/failover.h"
@@ -156,7 +157,9 @@ absl::Status BinlogReplicaRole::SaveFollowed(const Copy& copy, const v1::BinlogW
   const bool holds_all = holds >= source.last();
   // What an earlier tenure answered is in this one's beginning.
   const bool is_new = holds_beginning && old.held < welcome.tenure();
-  const size_t acks = binlog::FewestAcks(is_new ? 0 : old.acks, welcome.acks());
+  // What the source answered without replicas is at risk only until this copy holds it.
+  const bool counts_anew = is_new || (old.acks == 0 && holds_all);
+  const size_t acks = counts_anew ? welcome.acks() : std::min<size_t>(old.acks, welcome.acks());
   const bool is_known = old.tenure == welcome.tenure() && old.source == binlog::SourceId(0) &&
                         (old.held == welcome.tenure() || !holds_beginning) &&
                         (old.is_whole || !holds_all) && old.acks == acks;

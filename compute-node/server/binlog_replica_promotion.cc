@@ -126,11 +126,15 @@ absl::StatusOr<std::vector<Candidate>> BinlogReplicaRole::Collect(const binlog::
 
 absl::StatusOr<PromotionAnswer> BinlogReplicaRole::Lead(const binlog::Pledge& pledge,
                                                         bool is_forced) {
+  const BinlogFlags& flags = context_.flags.binlog;
   binlog::FailoverQuestion question{.replicas = peers_.size(),
-                                    .acks = context_.flags.binlog.semi_sync_acks,
+                                    .acks = flags.semi_sync_acks,
                                     .wanted = context_.flags.node,
                                     .is_forced = is_forced};
   ASSIGN_OR_RETURN(question.reachable, Collect(pledge));
+  // This node's own flag does not say what its source waited for.
+  const Candidate& own = question.reachable.front();
+  question.may_be_unreplicated = flags.fall_back_ms > 0 || (own.is_whole && own.acks == 0);
   ASSIGN_OR_RETURN(const binlog::FailoverChoice choice, binlog::ChooseSource(question));
   PromotionAnswer answer{RoleKind::kBinlogSource};
   if (choice.may_lose_acknowledged) {

@@ -1,6 +1,7 @@
 // See compute_flags.h.
 #include "compute-node/server/compute_flags.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/args/command.h"
@@ -82,10 +83,10 @@ void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
 void AddBinlogFlags(args::Command* app, BinlogFlags* flags) {
   app->add_option("--data-dir", flags->data_dir,
                   "Folder of the data and the binlog (binlog mode).");
-  rpc::AddNumber(app, "--semi-sync-acks", &flags->semi_sync_acks,
-                 "Number of replicas that must have synced a commit before it is answered; 0: "
-                 "asynchronous.",
-                 args::Range(0, 100));
+  app->add_option("--semi-sync-acks", flags->given_acks,
+                  "Number of replicas that must have synced a commit before it is answered; 0: "
+                  "asynchronous [1 if --compute-node names another node].")
+      ->check(args::Range(0, 100));
   rpc::AddNumber(app, "--semi-sync-fall-back-ms", &flags->fall_back_ms,
                  "Time without acknowledgements after which replication becomes asynchronous; 0: "
                  "never. Commits "
@@ -395,7 +396,13 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
     return absl::InvalidArgumentError("--read-only is for a reader: add --role reader");
   }
   flags->failover.is_off |= flags->failover.is_read_only;
-  if (is_binlog) return CheckBinlogFlags(*flags);
+  if (is_binlog) {
+    const bool has_replica =
+        std::ranges::any_of(flags->first_nodes.compute_nodes,
+                            [&](const auto& each) { return each.node != flags->node; });
+    flags->binlog.semi_sync_acks = flags->binlog.given_acks.value_or(has_replica ? 1 : 0);
+    return CheckBinlogFlags(*flags);
+  }
   RETURN_IF_ERROR(
       volume::ValidateGeometry(flags->page_bytes, flags->segment_bytes, flags->protection_groups));
   if (flags->create_volume) {

@@ -20,8 +20,9 @@ namespace sextant::server {
 // Of the traditional path.
 struct BinlogFlags {
   std::string data_dir;
-  size_t semi_sync_acks = 0;
-  int fall_back_ms = 0;  // 0: never
+  std::optional<size_t> given_acks;
+  size_t semi_sync_acks = 0;  // `given_acks` or the default, after CheckComputeFlags
+  int fall_back_ms = 0;       // 0: never
   uint64_t file_bytes = 64ull << 20;
 };
 

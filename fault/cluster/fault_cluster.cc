@@ -211,13 +211,14 @@ absl::Status FaultCluster::Promote(const Names& names) {
   Names endpoints;
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
+  const bool is_forced = options_.replicas > 0 && options_.semi_sync_acks == 0;
   absl::Status leads;
   RETURN_IF_ERROR(Await(kStartTimeout, absl::Milliseconds(50), [&]() -> absl::Status {
     // The best may be between two streams, and know nobody to ask; or another one is it by now.
     const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
     if (!best.has_value()) return absl::UnavailableError("no candidate for leader answers");
     ASSIGN_OR_RETURN(const auto answer,
-                     admin::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(10)));
+                     admin::Promote(endpoints[*best], is_forced, absl::Seconds(10)));
     leader_ = names[*best];
     leads = admin::WaitUntilLeads(endpoints[*best], answer.role(), deadline);
     return absl::OkStatus();

@@ -197,7 +197,7 @@ TEST_F(ClusterCommandTest, ALifeOfTheTraditionalPath) {
   const ScopedFailover failover(Failover::kShipped);
   EXPECT_EQ(Run("cluster up", "--mode binlog --replicas 1 --semi-sync-acks 2").exit_code,
             kExitUsage);
-  EXPECT_EQ(Json("cluster up", "--mode binlog --semi-sync-acks 1")["nodes"].size(), 3u);
+  EXPECT_EQ(Json("cluster up", "--mode binlog")["nodes"].size(), 3u);
   EXPECT_EQ(Run("sql", "-e 'create table t(a); insert into t values(1)'").exit_code, kExitOk);
   EXPECT_EQ(Json("cluster status")["writer"]["name"], "source");
   EXPECT_EQ(Json("cluster status")["readers"].size(), 2u);

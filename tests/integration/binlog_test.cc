@@ -54,6 +54,32 @@ TEST_F(BinlogTest, APromotionCountsWithWhatTheSourceWaitedFor) {
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::FAILED_PRECONDITION) << refused.error_message();
 }
 
+TEST_F(BinlogTest, ByDefaultACommitWaitsForOneReplica) {
+  Plan(/*replicas=*/1, /*acks=*/0);
+  for (BinlogNodeProcess& node : nodes_) node.flags.erase(node.flags.begin());
+  StartAll();
+  EXPECT_EQ(nodes_[0].Status().acks(), 1u);
+  Do(nodes_[0], kSchema);
+  nodes_[0].Kill();
+  EXPECT_NE(PromoteAnyBut({&nodes_[0]}), nullptr);
+}
+
+TEST_F(BinlogTest, TheReplicaOfAnAsynchronousSourceIsPromotedOnlyByForce) {
+  Plan(/*replicas=*/1, /*acks=*/1);
+  StartAll();
+  nodes_[0].Kill();
+  nodes_[0].flags[0] = "--semi-sync-acks=0";  // in the same term, and unlike the replica's flag
+  nodes_[0].Start();
+  Do(nodes_[0], kSchema);
+  ASSERT_TRUE(Await([&] { return nodes_[1].Status().applied() == nodes_[0].Status().head(); }));
+  nodes_[0].Kill();
+  const grpc::Status refused = nodes_[1].Promote();
+  EXPECT_NE(refused.error_message().find("--force"), std::string::npos) << refused.error_message();
+  std::string warning;
+  EXPECT_TRUE(nodes_[1].Promote(/*is_forced=*/true, &warning).ok());
+  EXPECT_NE(warning.find("may have been acknowledged to clients"), std::string::npos) << warning;
+}
+
 // Two sessions with one node that run random statements, most of which fail.
 class RandomSql {
  public:

@@ -173,10 +173,11 @@ class PathRun {
   // The follower that shows most; asked again while it refuses, for others may still answer late.
   absl::Status PromoteBest() {
     const std::vector<std::string> endpoints = Endpoints();
+    // What the asynchronous path loses is part of the comparison.
+    const bool is_forced = path_.settings.semi_sync_acks == 0u;
     return Await("a promotion", [&] {
       const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
-      return best.has_value() &&
-             admin::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(5)).ok();
+      return best.has_value() && admin::Promote(endpoints[*best], is_forced, absl::Seconds(5)).ok();
     });
   }
 
