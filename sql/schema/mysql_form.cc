@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "sql/collation/names.h"
 #include "sql/schema/declare.h"
+#include "sql/schema/present_names.h"
 #include "sql/schema/shard_key_comment.h"
 
 namespace sextant::schema {
@@ -253,7 +254,7 @@ std::string ShownBody(const Object& object) {
   SqlReader in(object.sql);
   in.AcceptAny({"CREATE VIEW", "CREATE TRIGGER"});
   in.Name();
-  if (std::optional<std::string> note = in.TakeNote()) return *std::move(note);
+  if (std::optional<std::string> note = in.TakeNote()) return WithPresentNames(*note, in.rest());
   return Requoted({in.Mark(), object.sql.data() + object.sql.size()});
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <regex>
 
+#include "common/base/text.h"
 #include "frontend/dialect/translate.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/table_dialect.h"
@@ -44,6 +45,25 @@ TEST_F(SchemaChangeTest, ARebuildKeepsChildrenIndexesTriggersViewsAndTheCounter)
             "c|p_id;p|b;");
   EXPECT_EQ(Mysql("DELETE FROM p; SELECT count(*) FROM c"), "0;") << "the key still acts";
   EXPECT_EQ(Sqlite("PRAGMA integrity_check"), "ok;");
+}
+
+TEST_F(SchemaChangeTest, ATriggerIsShownWithThePresentNamesOfItsTables) {
+  const auto body = [](const char* sale, const char* log) {
+    return Text("AFTER INSERT ON ", sale, " FOR EACH ROW BEGIN INSERT INTO ", log,
+                " (log, a) SELECT 'it\\'s FROM log', ", sale, ".a FROM other, ", sale,
+                " WHERE other.a = NEW.a; UPDATE ", log, " SET log = REPLACE(log, 'a', 'b'); END");
+  };
+  ASSERT_EQ(Mysql("CREATE TABLE sale(a INT); CREATE TABLE log(log TEXT, a INT);"
+                  "CREATE TABLE other(a INT); CREATE TRIGGER g " +
+                  body("sale", "log")),
+            "");
+  EXPECT_THAT(Mysql("SHOW CREATE TRIGGER g"), HasSubstr(body("sale", "log")));
+  ASSERT_EQ(Mysql("RENAME TABLE sale TO old_sale; CREATE TABLE sale(a INT)"), "");
+  EXPECT_THAT(Mysql("SHOW CREATE TRIGGER g"), HasSubstr(body("`old_sale`", "log")));
+  ASSERT_EQ(Sqlite("ALTER TABLE log RENAME TO audit"), "");
+  EXPECT_THAT(Mysql("SHOW CREATE TRIGGER g"), HasSubstr(body("`old_sale`", "`audit`")));
+  ASSERT_EQ(Mysql("DROP TABLE sale; RENAME TABLE old_sale TO log, audit TO sale"), "");
+  EXPECT_THAT(Mysql("SHOW CREATE TRIGGER g"), HasSubstr(body("`log`", "`sale`")));
 }
 
 TEST_F(SchemaChangeTest, AFailedChangeLeavesNothingAndKeepsTheTransaction) {
