@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "frontend/dialect/translate.h"
+#include "sql/text/redact.h"
 
 namespace sextant::mysql {
 namespace {
@@ -87,7 +88,12 @@ TEST(DialectTest, WhatTheReleaseTranslatedNeedsOnlySqlite) {
 TEST(DialectTest, ColumnsKeepTheirNames) {
   EXPECT_EQ(Sqlite("SELECT CONCAT(a,b), a, NOW() AS n, count(*), 'x', a.b c FROM t signed"),
             "SELECT a || b AS `CONCAT(a,b)`, a, CURRENT_TIMESTAMP AS n, COUNT(*) AS `count(*)`, "
-            "'x' AS x, a.b AS c FROM t AS signed");
+            "'x' AS `x`, a.b AS c FROM t AS signed");
+}
+
+TEST(DialectTest, ATextThatNamesItsColumnIsRedacted) {
+  EXPECT_EQ(sql::RedactSql(Sqlite("INSERT INTO t SELECT 'sk_live', a AS b FROM u")),
+            "INSERT INTO t SELECT ? AS ?, a AS b FROM u");
 }
 
 TEST(DialectTest, OnlyAQueryThatTypesCanChangeBringsItsSource) {

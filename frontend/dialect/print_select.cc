@@ -5,6 +5,7 @@
 #include "common/base/utf8.h"
 #include "frontend/dialect/catalog.h"
 #include "frontend/dialect/coercion.h"
+#include "frontend/dialect/printer.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 #include "sql/collation/names.h"
@@ -257,7 +258,11 @@ void SqlWriter::Print(const std::vector<ResultColumn>& columns, std::span<const 
         is_column && (!stays || !CoercionOf(value, conversion, Options()).is_empty());
     const std::string_view name =
         column.alias.value_or(is_changed ? value.text : DerivedName(column));
-    if (!name.empty() || column.alias.has_value()) named(name);
+    if (name.empty() && !column.alias.has_value()) return;
+    // A name that repeats a value is always quoted, because RedactSql hides only quoted ones.
+    if (column.alias.has_value() || value.kind != Expr::kText) return named(name);
+    Write(" AS ");
+    Append(QuoteName(name));
   });
 }
 
