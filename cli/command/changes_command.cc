@@ -3,7 +3,9 @@
 #include <cmath>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/time/clock.h"
 #include "backup/files/page_loader.h"
@@ -55,6 +57,12 @@ Json RowJson(const changes::TableShape& table, const sql::Row& row) {
 
 class LinePrinter final : public client::ChangeListener {
  public:
+  // A stream may wait for a table that does not exist yet, but a copy must have each named one.
+  explicit LinePrinter(const client::ChangeOptions& options) {
+    if (!options.copy) return;
+    for (const std::string& table : options.tables) missing_.insert(absl::AsciiStrToLower(table));
+  }
+
   // Where a consumer of the output goes on.
   const std::string& position() const { return position_; }
 
@@ -70,6 +78,7 @@ class LinePrinter final : public client::ChangeListener {
                  {"op", "schema"},
                  {"table", (change.after ? change.after : change.before)->name},
                  {"change", kKinds[static_cast<int>(change.kind)]}};
+    if (change.after) missing_.erase(absl::AsciiStrToLower(change.after->name));
     if (change.kind == Kind::kRename) line["was"] = change.before->name;
     if (change.kind == Kind::kRename || change.kind == Kind::kDrop) return Print(line);
     const std::vector<changes::Column>& columns = change.after->columns;
@@ -122,12 +131,17 @@ class LinePrinter final : public client::ChangeListener {
   static absl::Status Print(const Json& line) { return Check(std::cout << JsonText(line) + "\n"); }
 
   absl::Status PrintEnd(Json line) const {
+    if (!missing_.empty()) {
+      return absl::NotFoundError(Text("there is no table ", *missing_.begin(),
+                                      " to copy: check --table, and that it existed at --from"));
+    }
     line["position"] = position_;
     return Print(line);
   }
 
   uint64_t lsn_ = 0;
   std::string position_;
+  std::set<std::string> missing_;  // of the tables to copy, in lower case
 };
 
 absl::Status TellArchived(ArchiveFlags flags, uint64_t volume, client::ChangeTeller& teller) {
@@ -165,7 +179,7 @@ absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, Line
 }
 
 absl::Status Changes(const GlobalOptions& options, const ChangesFlags& flags) {
-  LinePrinter printer;
+  LinePrinter printer(flags.stream);
   const absl::Status status = PrintChanges(options, flags, printer);
   if (status.ok() || absl::IsCancelled(status)) return absl::OkStatus();
   if (absl::IsOutOfRange(status)) {

@@ -139,6 +139,9 @@ TEST_F(ChangesCommandTest, PrintsRowsAndSchemaChangesExactly) {
               ::testing::Contains(R"({"op":"update","table":"t","key":{"id":4},)"
                                   R"("before":{"id":4,"v":1.0},"after":{"id":4,"v":null}})"));
   EXPECT_EQ(Told(Changes("--copy --no-follow").text).size(), 5);
+  EXPECT_EQ(Changes("--copy --no-follow --table U").exit_code, kExitOk);
+  EXPECT_THAT(Changes("--copy --no-follow --table u --table w").text, HasSubstr("no table w"));
+  EXPECT_NE(Changes("--copy --no-follow --table w").exit_code, kExitOk);
 
   EXPECT_THAT(Changes("--from 99999999").text, HasSubstr("is not a commit"));
   EXPECT_THAT(Changes(Text("--from ", std::stoull(made) - 1)).text, HasSubstr("is not a commit"));
