@@ -18,10 +18,13 @@
 namespace sextant::cli {
 namespace {
 
+// The storage nodes limit every hold by their free space.
+constexpr uint64_t kNoLogLimit = INT64_MAX;
+
 struct BranchFlags {
   WantedBranch wanted;
   std::string expires;
-  std::string max_log = "4GiB";
+  std::string max_log;
   int timeout_ms = 60'000;
 };
 
@@ -43,17 +46,19 @@ absl::Status PrintBranches(const GlobalOptions& options, const std::vector<Datab
     progress.set_parent(origin.parent);
     progress.set_lsn(origin.lsn.value());
     const bool has_size = hold != nullptr && hold->has_kept_bytes();
+    const bool has_limit = hold != nullptr && hold->max_bytes() != kNoLogLimit;
+    const std::string limit = has_limit ? " of " + SizeText(hold->max_bytes()) : "";
     const std::string expiry = expires == 0 ? "" : UtcText(absl::FromUnixSeconds(expires));
     Json json = DatabasesJson({database})[0];
     json["branch"] = admin::BranchJson(progress);
     json["expires"] = expiry.empty() ? Json() : Json(expiry);
     json["held_bytes"] = has_size ? Json(hold->kept_bytes()) : Json();
-    json["max_held_bytes"] = hold != nullptr ? Json(hold->max_bytes()) : Json();
+    json["max_held_bytes"] = has_limit ? Json(hold->max_bytes()) : Json();
     list.push_back(std::move(json));
     rows.push_back(
         {database.name, origin.parent, Text(origin.lsn), expiry,
-         has_size ? Text(SizeText(hold->kept_bytes()), " of ", SizeText(hold->max_bytes())) : "",
-         database.writer.mysql, database.writer.http,
+         has_size ? Text(SizeText(hold->kept_bytes()), limit) : "", database.writer.mysql,
+         database.writer.http,
          database.writer.name.empty() ? database.state : admin::BranchProgressText(progress)});
   }
   return PrintResult(options, {{"branches", list}},
@@ -63,7 +68,10 @@ absl::Status PrintBranches(const GlobalOptions& options, const std::vector<Datab
 absl::Status RunBranchCreate(const GlobalOptions& options, const BranchFlags& flags) {
   WantedBranch wanted = flags.wanted;
   wanted.timeout = absl::Milliseconds(flags.timeout_ms);
-  ASSIGN_OR_RETURN(wanted.max_log_bytes, ParseByteSize(flags.max_log));
+  wanted.max_log_bytes = kNoLogLimit;
+  if (!flags.max_log.empty()) {
+    ASSIGN_OR_RETURN(wanted.max_log_bytes, ParseByteSize(flags.max_log));
+  }
   if (!flags.expires.empty()) {
     ASSIGN_OR_RETURN(wanted.life, ParsePeriod("--expires", flags.expires, absl::Seconds(1)));
   }
