@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <histedit.h>
 #include <langinfo.h>
+#include <sys/stat.h>
 
 #include <clocale>
 #include <cstdio>
@@ -18,10 +19,14 @@ namespace {
 
 constexpr int kHistoryEntries = 2000;
 
+// Empty: none. libedit makes the file private, which must not happen to a device like /dev/null.
 std::string HistoryFile() {
-  if (const char* path = std::getenv("SEXTANT_HISTORY"); path != nullptr) return path;
-  const char* home = std::getenv("HOME");
-  return home == nullptr ? "" : std::string(home) + "/.sextant_history";
+  const char* const named = std::getenv("SEXTANT_HISTORY");
+  const char* const home = std::getenv("HOME");
+  if (named == nullptr && home == nullptr) return "";
+  const std::string path = named != nullptr ? named : std::string(home) + "/.sextant_history";
+  struct stat info {};
+  return stat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode) ? "" : path;
 }
 
 // libedit drops every character that the locale does not know, and containers are often left in
