@@ -4,8 +4,9 @@ find_package(CURL REQUIRED)
 find_library(EDIT_LIBRARY edit REQUIRED)  # libedit-dev
 find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
-  SOURCES sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
-          sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
+  SOURCES sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/csv_records.cc sql/database_file.cc
+          sql/dot_commands.cc sql/dump.cc sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc
+          sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
           sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc

@@ -128,7 +128,7 @@ int RunSql(const GlobalOptions& options, const SqlFlags& flags) {
     if (!status.ok()) return Conclude(status);
   }
   std::cout.flush();
-  shell.WarnOfOpenTransaction();
+  shell.CheckForOpenTransaction();
   if (shell.exit_code().has_value()) return *shell.exit_code();
   const absl::Status result = shell.result();
   if (absl::IsUnavailable(result)) std::cerr << "hint: " << kSeeClusterStatus << "\n";
@@ -154,10 +154,13 @@ void AddSqlCommand(args::Command* app, Cli* cli) {
   noun->add_option("--separator", flags.run.print.separator,
                    "Separator between values, also in files for .import [list: |, csv: ,].");
   noun->add_option("--nullvalue", flags.run.print.null, "Text for NULL.")->type_name("TEXT");
-  noun->add_flag("--bail", flags.run.bail, "Stops after the first error.");
+  noun->add_flag("--bail", flags.run.bail, "Stops a script at its first error [default].");
+  noun->add_flag_function(
+      "--no-bail", [](int64_t count) { flags.run.bail = count <= 0; },
+      "Continues a script after an error. A transaction then commits its other statements.");
   noun->add_flag("--keep-backslashes", flags.keeps_backslashes,
-                 "Stores the escapes in the strings of a MySQL dump as they are written, instead "
-                 "of stopping before them.");
+                 "Runs a MySQL dump as SQLite's dialect instead of refusing it. The escapes in "
+                 "its strings are stored as they are written.");
   noun->add_flag("--show-lsn", flags.run.show_lsn,
                  "Shows each statement's commit LSN on standard error.");
   AddReadsFrom(noun, &flags.reads_from,

@@ -96,7 +96,7 @@ const std::vector<DotCommand>& Commands() {
   static const std::vector<DotCommand> commands = {
       {"backup", "FILE", "Writes the database to an SQLite file", 1, 2,
        [](S* s, const Words& w) { return BackUp(s, w.back()); }},
-      {"bail", "on|off", "Stops after the first error", 1, 1,
+      {"bail", "on|off", "Stops a script at its first error (on by default)", 1, 1,
        [](S* s, const Words& w) { return SetBool(w[1], &s->run_options().bail); }},
       {"cd", "FOLDER", "Changes the folder that files are looked for in", 1, 1, ChangeFolder},
       {"changes", "on|off", "Shows how many rows each statement changed", 1, 1,
@@ -114,7 +114,7 @@ const std::vector<DotCommand>& Commands() {
        ShowFullSchema},
       {"headers", "on|off", "Shows column names", 1, 1, SetHeaders},
       {"help", "?COMMAND?", "Lists these commands", 0, 1, Help},
-      {"import", "FILE TABLE", "Loads a CSV file (--skip N: leaves out its first N records)", 2, 9,
+      {"import", "FILE TABLE", "Loads a CSV file (--skip N: leaves out its first N records)", 2, 11,
        [](S* s, const Words& w) { return ImportCsv(s, Words(w.begin() + 1, w.end())); }},
       {"indexes", "?TABLE?", "Lists the indexes", 0, 1, ShowIndexes},
       {"indices", "?TABLE?", "The same as .indexes", 0, 1, ShowIndexes},

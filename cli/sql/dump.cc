@@ -60,7 +60,7 @@ absl::Status DumpDatabase(Shell* shell, const Words& words) {
     if (!has_data_alone) out << "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n";
     const absl::Status status = DumpWriter(query, write, options).WriteDatabase(patterns);
     // Half a dump must not be taken for a whole one.
-    if (!has_data_alone) out << (status.ok() ? "COMMIT;\n" : "ROLLBACK; -- due to errors\n");
+    if (!has_data_alone) out << (status.ok() ? "COMMIT;" : kEndOfFailedDump) << "\n";
     return status;
   });
 }

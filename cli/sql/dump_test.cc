@@ -140,8 +140,8 @@ TEST_F(ShellTest, AnIndexWithoutItsTextsIsNamed) {
       "create virtual table bare using fts5(a, content='');\n"
       "insert into bare(rowid, a) values(3, 'gone');\ncreate table t(x);\n";
   Sqlite(script);
-  EXPECT_EQ(Run(Sqlite(".dump\n")), "");
-  EXPECT_THAT(err_.str(), HasSubstr("bare: created, but left empty"));
+  EXPECT_EQ(Run(Sqlite(".dump\n"), NoBail()), "");
+  EXPECT_THAT(err_.str(), HasSubstr("bare: cannot be filled"));
   EXPECT_EQ(Run("select count(*) from t; select count(*) from bare;\n"), "0\n0\n");
   // The sqlite3 shell can have it all.
   Run("insert into bare(rowid, a) values(3, 'gone');\n");
@@ -287,7 +287,8 @@ TEST_F(ShellTest, BacksUpToAnSqliteFileAndLoadsOne) {
 
   // Where one of its tables is there already nothing is loaded.
   EXPECT_EQ(Run(Text("drop table t;\n.restore ", file,
-                     "\nselect name from sqlite_schema where name = 't';\n")),
+                     "\nselect name from sqlite_schema where name = 't';\n"),
+                NoBail()),
             "");
   EXPECT_THAT(err_.str(), HasSubstr("not loaded"));
 

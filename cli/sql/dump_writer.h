@@ -16,6 +16,9 @@
 
 namespace sextant::cli {
 
+// The last line of a dump that is incomplete, also of one that sqlite3 wrote.
+inline constexpr char kEndOfFailedDump[] = "ROLLBACK; -- due to errors";
+
 class DumpWriter {
  public:
   using OnRow = std::function<void(const v1::Row&)>;

@@ -5,25 +5,21 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
-#include "cli/sql/csv_reader.h"
+#include "cli/sql/csv_records.h"
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/import_source.h"
-#include "cli/sql/line_reader.h"
 #include "cli/sql/row_batch.h"
 #include "cli/sql/shell.h"
 #include "cli/sql/value_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/base/utf8.h"
 #include "common/process/system_command.h"
 #include "sql/schema/fit.h"
 #include "sql/schema/table.h"
@@ -35,16 +31,7 @@ namespace {
 // One transaction for a large file would be one mini-transaction beyond bounds.
 constexpr int kRowsPerTransaction = 5000;
 
-// Title lines are looked for in so many records after the first one.
-constexpr int kRecordsAfterTitle = 100;
-
-using Fields = std::vector<std::string>;
-
-constexpr char kOtherSeparators[] = {';', '\t', '|'};
-
-std::string SeparatorName(char separator) {
-  return separator == '\t' ? "\\t" : std::string(1, separator);
-}
+using Fields = CsvRecords::Fields;
 
 // For each column of MySQL's types that takes a value, the field that stands for NULL. That is the
 // text of .nullvalue, but an empty field is a value where the column can hold an empty string.
@@ -63,22 +50,13 @@ std::vector<std::optional<std::string>> NullTexts(const std::string& definition,
   return texts;
 }
 
-// How many fields a record has, or would have with another separator.
-struct Shape {
-  std::string place;
-  int64_t record = 0;
-  int width = 0;
-  char separator = 0;
-};
-
 class Import {
  public:
   Import(Shell* shell, ImportSource source, int fd)
       : shell_(*shell),
         source_(std::move(source)),
-        lines_(fd, source_.file),
-        reader_([this](std::string* line) { return lines_.Next(line); }, source_.separator,
-                source_.has_quotes, source_.row_end),
+        fd_(fd),
+        records_(source_, fd),
         owns_transaction_(!shell->runner().in_transaction()) {}
 
   absl::Status Run() {
@@ -97,54 +75,23 @@ class Import {
   std::string WhereToGoOn() const {
     if (absl::IsDeadlineExceeded(shell_.runner().worst())) {
       return Text(". The first ", committed_, " records are loaded, and possibly up to ",
-                  records_ - committed_, " more: check the table before you continue with --skip");
+                  records_.count() - committed_,
+                  " more: check the table before you continue with --skip");
     }
     if (committed_ <= source_.skip) return ". Nothing was loaded";
     return Text(". The earlier records are loaded; to continue: ", source_.CommandFrom(committed_));
   }
 
-  // False at the end of the file. INVALID_ARGUMENT: the file is wrong there.
-  absl::StatusOr<bool> NextRecord(Fields* fields) {
-    const bool has_record = reader_.Next(fields);
-    RETURN_IF_ERROR(lines_.status());
-    if (!has_record) return false;
-    ++records_;
-    if (reader_.is_unclosed()) {
-      return absl::InvalidArgumentError(
-          Text(Place(), ": a quote opens in this record and is never closed"));
-    }
-    for (const std::string& field : *fields) {
-      if (!IsUtf8(field)) {
-        return absl::InvalidArgumentError(Text(Place(), " ", HowToConvert(source_.file)));
-      }
-    }
-    return true;
-  }
-  std::string Place() const { return Text(source_.file, ":", reader_.line()); }
-
   absl::Status Load() {
-    Fields fields;
-    for (int64_t i = 0; i < source_.skip; ++i) {
-      ASSIGN_OR_RETURN(const bool has_record, NextRecord(&fields));
-      if (!has_record) break;
-    }
+    RETURN_IF_ERROR(CheckWholeFile());
     committed_ = source_.skip;
     if (owns_transaction_) RETURN_IF_ERROR(shell_.runner().Query("BEGIN EXCLUSIVE"));
-    RETURN_IF_ERROR(FindColumns());
-    int rows = 0;
-    while (!shell_.runner().is_stopped()) {
-      ASSIGN_OR_RETURN(const bool has_record, NextRecord(&fields));
-      if (!has_record) break;
-      const bool is_blank =
-          fields.size() == 1 && absl::StripAsciiWhitespace(fields[0]).empty() && columns_ > 1;
-      // A spreadsheet saves an empty row so. An AUTO_INCREMENT key would make a row of it.
-      const bool is_empty =
-          is_mysql_ && columns_ > 1 &&
-          std::ranges::all_of(fields, [](const std::string& field) { return field.empty(); });
-      if (is_blank || is_empty) continue;
-      if (++rows == 1 && columns_ > 1) RETURN_IF_ERROR(CheckSeparator(fields));
-      if (is_new_table_ && rows <= kRecordsAfterTitle) RETURN_IF_ERROR(CheckForTitle(fields));
-      AddRow(fields, /*is_first=*/rows == 1);
+    RETURN_IF_ERROR(PrepareTable());
+    Fields fields;
+    for (int64_t rows = 1; !shell_.runner().is_stopped(); ++rows) {
+      ASSIGN_OR_RETURN(const bool has_row, records_.Next(&fields));
+      if (!has_row) break;
+      AddRow(fields);
       if (owns_transaction_ && rows % kRowsPerTransaction == 0) {
         rows_->Flush();
         Commit();
@@ -156,82 +103,46 @@ class Import {
     return absl::OkStatus();
   }
 
-  // A file that is parted by something else would become one column, or lose what follows a comma.
-  absl::Status CheckSeparator(const Fields& first) const {
-    if (source_.is_separator_asked || reader_.names_separator() || first.size() > 1)
-      return absl::OkStatus();
-    for (const char other : kOtherSeparators) {
-      if (other == source_.separator || first[0].find(other) == std::string::npos) continue;
-      const std::string name = SeparatorName(other);
-      return absl::InvalidArgumentError(Text(Place(), ": one field, '", first[0], "'. If '", name,
-                                             "' separates the fields, run .separator \"", name,
-                                             "\" first; if not, .separator \",\""));
+  // A fault near the end of a file must not leave its first rows loaded. A pipe can be read only
+  // once. A transaction of the user's needs no such check, and must not be idle for long.
+  absl::Status CheckWholeFile() {
+    const off_t start = lseek(fd_, 0, SEEK_CUR);
+    if (start < 0 || !owns_transaction_) return absl::OkStatus();
+    CsvRecords records(source_, fd_);
+    ASSIGN_OR_RETURN(Fields fields, ColumnNames());
+    RETURN_IF_ERROR(records.Begin(fields));
+    for (bool has_row = true; has_row;) {
+      ASSIGN_OR_RETURN(has_row, records.Next(&fields));
     }
-    return absl::OkStatus();
+    if (lseek(fd_, start, SEEK_SET) == start) return absl::OkStatus();
+    return absl::UnknownError(Text("cannot read ", source_.file, ": ", std::strerror(errno)));
   }
 
-  // Whether the line that named the new table's columns was a title or a comment. The real names
-  // and all rows after them are then wider than the table. One wide row alone is just ragged.
-  absl::Status CheckForTitle(const Fields& fields) {
-    const Shape shape = ShapeOf(fields);
-    const Shape before = std::exchange(last_shape_, shape);
-    const bool is_repeated = shape.width == before.width && shape.separator == before.separator;
-    if (shape.width <= columns_) return absl::OkStatus();
-    if (shape.separator != source_.separator) {  // or a column of lists, so it is only a warning
-      if (is_repeated && !std::exchange(has_warned_of_separator_, true)) {
-        shell_.err() << before.place
-                     << ": this line and the next are loaded as one field each. If '"
-                     << SeparatorName(shape.separator)
-                     << "' separates their fields, drop the table, "
-                     << "set .separator and import with --skip " << before.record - 1 << std::endl;
-      }
-      return absl::OkStatus();
-    }
-    if (columns_ > 1 && !is_repeated) return absl::OkStatus();
-    const Shape& first = columns_ > 1 ? before : shape;
-    return absl::InvalidArgumentError(Text(
-        first.place, ": ", first.width, " fields, and ",
-        columns_ > 1 ? Text(columns_, " names") : "a single name",
-        " in the first line. If this line has the column names, omit the title or comment lines ",
-        "with --skip ", first.record - 1, "; to drop the extra fields, create the table first"));
-  }
-
-  Shape ShapeOf(const Fields& fields) const {
-    Shape shape{Place(), records_, static_cast<int>(fields.size()), source_.separator};
-    // Empty fields at the end come from a separator after every field.
-    while (columns_ > 1 && shape.width > 1 && fields[shape.width - 1].empty()) --shape.width;
-    if (columns_ > 1 || shape.width > 1 || source_.is_separator_asked) return shape;
-    for (const char other : kOtherSeparators) {
-      const int width = 1 + static_cast<int>(std::count(fields[0].begin(), fields[0].end(), other));
-      if (width <= shape.width) continue;
-      shape.width = width;
-      shape.separator = other;
-    }
-    return shape;
-  }
-
-  // Those of the table, which is made from the first record where there is none.
-  absl::Status FindColumns() {
+  // None if there is no such table.
+  absl::StatusOr<Fields> ColumnNames() {
+    Fields names;
     RETURN_IF_ERROR(shell_.runner().Query(
-        Text("SELECT count(*) FROM pragma_table_info(?1", source_.schema.empty() ? ")" : ", ?2)"),
+        Text("SELECT name FROM pragma_table_info(?1", source_.schema.empty() ? ")" : ", ?2)"),
         source_.schema.empty() ? Fields{source_.table} : Fields{source_.table, source_.schema},
-        [&](const v1::Row& row) { columns_ = static_cast<int>(row.values(0).integer()); }));
-    if (columns_ == 0) {
-      Fields names;
-      ASSIGN_OR_RETURN(const bool has_record, NextRecord(&names));
-      if (!has_record) return absl::InvalidArgumentError(Text(source_.file, " is empty"));
-      RETURN_IF_ERROR(CheckSeparator(names));
-      RETURN_IF_ERROR(CreateTable(names));
-    }
+        [&](const v1::Row& row) { names.push_back(PlainText(row.values(0))); }));
+    return names;
+  }
+
+  // The table is made from the first record where there is none.
+  absl::Status PrepareTable() {
+    ASSIGN_OR_RETURN(const Fields names, ColumnNames());
+    RETURN_IF_ERROR(records_.Begin(names));
+    if (names.empty()) RETURN_IF_ERROR(CreateTable(records_.columns()));
+    const size_t columns = records_.columns().size();
     ASSIGN_OR_RETURN(const bool is_plain, IsPlainTable());
     ASSIGN_OR_RETURN(const std::string definition, Definition());
     const sql::Dialect dialect = sql::DialectOf(definition);
-    is_mysql_ = dialect == sql::Dialect::kMysql;
-    if (is_mysql_) null_texts_ = NullTexts(definition, shell_.run_options().print.null);
-    null_texts_.resize(columns_);
+    const bool is_mysql = dialect == sql::Dialect::kMysql;
+    if (is_mysql) null_texts_ = NullTexts(definition, shell_.run_options().print.null);
+    null_texts_.resize(columns);
     rows_.emplace(&shell_.runner(),
-                  is_mysql_ ? "main." + schema::Quoted(source_.table) : source_.QuotedTable(),
-                  columns_, is_plain, dialect);
+                  is_mysql ? "main." + schema::Quoted(source_.table) : source_.QuotedTable(),
+                  static_cast<int>(columns), is_plain, dialect);
     return absl::OkStatus();
   }
 
@@ -262,19 +173,9 @@ class Import {
   absl::Status CreateTable(const Fields& header) {
     const Fields names = DistinctNames(header);
     if (names != header) {
-      shell_.err() << Place() << ": duplicate or empty column names: the columns are named "
-                   << absl::StrJoin(names, ", ")
-                   << ". If this line is a title, drop the table and import with --skip 1, or with "
-                      "the number of title lines"
-                   << std::endl;
-    } else if (names[0].starts_with("# ")) {
-      shell_.err() << Place()
-                   << ": this line names the columns. If it is a comment, drop the table and "
-                      "import with --skip N"
-                   << std::endl;
+      shell_.err() << records_.Place() << ": duplicate column names: the columns are named "
+                   << absl::StrJoin(names, ", ") << std::endl;
     }
-    columns_ = static_cast<int>(names.size());
-    is_new_table_ = true;
     const auto define = [](std::string* out, const std::string& name) {
       *out += QuotedName(name) + " TEXT";
     };
@@ -282,53 +183,39 @@ class Import {
         Text("CREATE TABLE ", source_.QuotedTable(), "(", absl::StrJoin(names, ", ", define), ")"));
   }
 
-  // Missing fields are NULL, surplus ones are dropped, both with a word.
-  void AddRow(const Fields& fields, bool is_first) {
-    const int found = static_cast<int>(fields.size());
-    if (found != columns_) {
-      shell_.err() << Place() << ": expected " << columns_ << " columns but found " << found
-                   << " - " << (found < columns_ ? "filling the rest with NULL" : "extras ignored")
-                   << (is_first ? ". If the file begins with a title, use --skip N" : "")
-                   << std::endl;
-    }
-    for (int i = 0; i < columns_; ++i) {
+  void AddRow(const Fields& fields) {
+    for (size_t i = 0; i < fields.size(); ++i) {
       v1::SqlValue* value = rows_->AddValue();
-      if (i < found && fields[static_cast<size_t>(i)] != null_texts_[static_cast<size_t>(i)]) {
-        value->set_text(fields[static_cast<size_t>(i)]);
+      if (fields[i] != null_texts_[i]) {
+        value->set_text(fields[i]);
       } else {
         value->set_null(true);
       }
     }
-    rows_->EndRow(Place());
+    rows_->EndRow(records_.Place());
   }
 
   // The next transaction begins without waiting until this one is durable.
   void Commit() {
-    Queue("COMMIT", [this, records = records_] { committed_ = records; });
+    Queue("COMMIT", [this, records = records_.count()] { committed_ = records; });
   }
 
   void Queue(const std::string& sql, std::function<void()> on_done) {
     QueuedStatement statement;
     statement.sql.set_sql(sql);
-    statement.place = Place();
+    statement.place = records_.Place();
     statement.on_done = std::move(on_done);
     shell_.runner().Add(std::move(statement));
   }
 
   Shell& shell_;
   const ImportSource source_;
-  LineReader lines_;
-  CsvReader reader_;
+  const int fd_;
+  CsvRecords records_;
   const bool owns_transaction_;
-  int columns_ = 0;
   std::vector<std::optional<std::string>> null_texts_;  // by column; nullopt: no field is NULL
-  bool is_mysql_ = false;                               // the table's dialect
-  bool is_new_table_ = false;
-  Shape last_shape_;
-  bool has_warned_of_separator_ = false;
   std::optional<RowBatch> rows_;
-  int64_t records_ = 0;    // read, with the header and those left out
-  int64_t committed_ = 0;  // of them
+  int64_t committed_ = 0;  // records, with the header and those left out
 };
 
 }  // namespace

@@ -13,7 +13,8 @@ namespace sextant::cli {
 namespace {
 
 constexpr char kUsage[] =
-    "usage: .import FILE TABLE ?--csv? ?--ascii? ?--skip N? ?--schema NAME? (FILE may be |COMMAND)";
+    "usage: .import FILE TABLE ?--csv? ?--ascii? ?--skip N? ?--schema NAME? "
+    "?--empty-rows skip|keep? (FILE may be |COMMAND)";
 
 // As a word of a command's line.
 std::string AsWord(const std::string& text) {
@@ -51,6 +52,8 @@ std::string ImportSource::QuotedTable() const {
 
 std::string ImportSource::CommandFrom(int64_t records) const {
   return Text(".import", records > 0 ? Text(" --skip ", records) : "",
+              empty_rows == EmptyRows::kSkip ? " --empty-rows skip" : "",
+              empty_rows == EmptyRows::kKeep ? " --empty-rows keep" : "",
               schema.empty() ? "" : Text(" --schema ", AsWord(schema)), " ", AsWord(file), " ",
               AsWord(table));
 }
@@ -73,6 +76,11 @@ absl::StatusOr<ImportSource> ParseImport(const std::vector<std::string>& argumen
       continue;  // sqlite3's option has no effect here
     } else if (option == "-schema" && has_value) {
       source.schema = arguments[++i];
+    } else if (option == "-empty-rows" && has_value) {
+      const std::string& choice = arguments[++i];
+      if (choice != "skip" && choice != "keep") return absl::InvalidArgumentError(kUsage);
+      source.empty_rows =
+          choice == "skip" ? ImportSource::EmptyRows::kSkip : ImportSource::EmptyRows::kKeep;
     } else if (option == "-skip" && has_value) {
       if (!absl::SimpleAtoi(arguments[++i], &source.skip) || source.skip < 0) {
         return absl::InvalidArgumentError(kUsage);
@@ -87,7 +95,8 @@ absl::StatusOr<ImportSource> ParseImport(const std::vector<std::string>& argumen
   source.file = names[0];
   source.table = names[1];
   if (is_csv) {
-    source.is_separator_asked = true;
+    // People also say --csv of a file with semicolons.
+    source.is_separator_asked = print.separator == ",";
   } else if (is_ascii) {
     UseAscii(&source);
   } else {
@@ -98,10 +107,7 @@ absl::StatusOr<ImportSource> ParseImport(const std::vector<std::string>& argumen
 
 std::vector<std::string> DistinctNames(std::vector<std::string> names) {
   std::map<std::string, int> counts;
-  for (std::string& name : names) {
-    if (name.empty()) name = "?";
-    ++counts[absl::AsciiStrToLower(name)];
-  }
+  for (const std::string& name : names) ++counts[absl::AsciiStrToLower(name)];
   for (size_t i = 0; i < names.size(); ++i) {
     if (counts[absl::AsciiStrToLower(names[i])] > 1) names[i] += Text("_", i + 1);
   }

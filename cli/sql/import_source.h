@@ -18,6 +18,8 @@ struct ImportSource {
   char row_end = '\n';
   bool has_quotes = true;  // a field may stand in double quotes
   bool is_separator_asked = false;
+  // What becomes of a record whose fields are all empty.
+  enum class EmptyRows { kRefuse, kSkip, kKeep } empty_rows = EmptyRows::kRefuse;
 
   // As SQL names it.
   std::string QuotedTable() const;
@@ -29,8 +31,7 @@ struct ImportSource {
 absl::StatusOr<ImportSource> ParseImport(const std::vector<std::string>& arguments,
                                          const PrintOptions& print);
 
-// As the sqlite3 shell calls columns: ? for no name, and with the column's number where two are
-// alike.
+// As the sqlite3 shell calls columns: with the column's number where two are alike.
 std::vector<std::string> DistinctNames(std::vector<std::string> names);
 
 }  // namespace sextant::cli

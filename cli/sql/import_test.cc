@@ -12,13 +12,15 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 TEST_F(ShellTest, ImportsCsvIntoAnOldAndANewTable) {
-  const std::string csv = Write("data.csv", "id,name\n1,\"a, b\"\n2,\"two\nlines\"\n3\n");
+  const std::string csv = Write("data.csv", "id,name\n1,\"a, b\"\n2,\"two\nlines\"\n3,\n");
   EXPECT_EQ(Run(Text(".import ", csv,
-                     " fresh\nselect id, name is null from fresh;\n"
+                     " fresh\nselect id, name = '' from fresh;\n"
                      "create table old(id integer, name);\n.import --skip 1 ",
                      csv, " old\nselect typeof(id), name from old limit 1;\n")),
             "1|0\n2|0\n3|1\ninteger|a, b\n");
-  EXPECT_THAT(err_.str(), HasSubstr("expected 2 columns but found 1"));
+  EXPECT_EQ(err_.str(), "");
+  Run(Text(".import ", Write("title.csv", "People,\nID,Name\n4,d\n"), " old\n"));
+  EXPECT_THAT(err_.str(), HasSubstr("import with --skip 2. Nothing was loaded"));
 }
 
 TEST_F(ShellTest, ImportConvertsOrRefusesByTheTypesOfMysql) {
@@ -30,9 +32,10 @@ TEST_F(ShellTest, ImportConvertsOrRefusesByTheTypesOfMysql) {
       "2024,\n6,1,,long\n,1,,\n,,,\n";
   for (int id = 100; id < 300; ++id) rows += Text(id, ",0.499,,\n");  // these travel together
   const std::string csv = Write("bill.csv", rows);
-  EXPECT_EQ(Run(Text(".import ", csv,
+  EXPECT_EQ(Run(Text(".import --empty-rows skip ", csv,
                      " bill\nselect id, quote(amount), quote(due), quote(note) from bill "
-                     "where id < 100;\nselect sum(amount) from bill where id >= 100;\n")),
+                     "where id < 100;\nselect sum(amount) from bill where id >= 100;\n"),
+                NoBail()),
             "1|1.01|'2024-01-05'|'a'\n2|NULL|NULL|''\n100.0\n");
   EXPECT_FALSE(result_.ok());
   for (const char* refusal : {"csv:3: [^\n]*'amount'", "csv:4: [^\n]*'amount'",
@@ -84,11 +87,11 @@ TEST_F(ShellTest, NamesColumnsAsSqliteDoesAndSaysSo) {
   const std::string twice = Write("twice.csv", "id,name,Name\n1,a,b\n");
   const std::string title = Write("title.csv", "Sales 2024,,\nid,name,price\n1,a,2\n");
   EXPECT_EQ(Run(Text(".import ", twice, " twice\nselect name_2, name_3 from twice;\n")), "a|b\n");
-  EXPECT_THAT(err_.str(), HasSubstr("twice.csv:1: duplicate or empty column names"));
+  EXPECT_THAT(err_.str(), HasSubstr("twice.csv:1: duplicate column names"));
   EXPECT_EQ(Run(Text(".import --skip 1 ", title, " title\nselect price from title;\n")), "2\n");
   EXPECT_EQ(err_.str(), "");
   Run(Text(".import ", title, " other\n"));
-  EXPECT_THAT(err_.str(), HasSubstr("--skip 1"));
+  EXPECT_THAT(err_.str(), HasSubstr("--skip N"));
 }
 
 TEST_F(ShellTest, RefusesFilesItWouldMisreadAndLoadsNothingOfThem) {
@@ -98,50 +101,53 @@ TEST_F(ShellTest, RefusesFilesItWouldMisreadAndLoadsNothingOfThem) {
   } files[] = {
       {"id;name\n1;a\n", "run .separator \";\""},
       {"id\tname\n1\ta\n", "run .separator \"\\t\""},
-      {"Sales 2024\nid,name\n1,a\n", "bad.csv:2: 2 fields, and a single name in the first line"},
-      {"# Exported: 2022-08-27\n# Source: shop\nid,name\n1,a\n", "comment lines with --skip 2"},
-      {"Sales, 2024\nBy region\n\nid,name,city\n1,a,b\n", "bad.csv:4: 3 fields, and 2 names"},
+      {"Sales 2024\nid,name\n1,a\n", "bad.csv:2: expected 1 field but found 2"},
+      {"# Exported: 2022-08-27\n# Source: shop\nid,name\n1,a\n", "looks like a comment"},
+      {"Sales, 2024\nBy region\n\nid,name,city\n1,a,b\n", "omit those lines with --skip N"},
+      {"Sales,\n,\nid,name\n1,a\n", "bad.csv:1: this line should name the columns"},
+      {"Sales\nBy region\nid;name\n1;a\n", "run .separator \";\""},
+      {"# Exported: Aug 27, 2022\nid,name\n1,a\n", "looks like a comment"},
+      {"id,name\n1,a\n2,b,extra\n3,c\n", "bad.csv:3: expected 2 fields but found 3"},
+      {"id,name\n1,a\n2\n", "bad.csv:3: expected 2 fields but found 1"},
+      {"id,name\n1,a\n,\n", "--empty-rows skip or --empty-rows keep"},
       {"id,name\n1,a\n2,\"open\n3,b\n", "bad.csv:3: a quote opens"},
       {"id,name\n1,a\n2,caf\xe9\n", "bad.csv:3 is not valid UTF-8. If the file is Windows-1252"},
       {"id,st\xfc"
        "ck\n1,a\n",
-       "iconv -f WINDOWS-1252 -t UTF-8 "},
+       "iconv -f WINDOWS-1252 -t UTF-8"},
   };
   for (const auto& file : files) {
     const std::string path = Write("bad.csv", file.text);
-    EXPECT_EQ(Run(Text(".import ", path, " bad\n.tables\n")), "") << file.text;
-    EXPECT_THAT(err_.str(), HasSubstr(file.message));
-    EXPECT_THAT(err_.str(), HasSubstr("Nothing was loaded"));
-    EXPECT_FALSE(result_.ok());
+    for (const std::string& from : {path, "--csv " + path, Text("'|cat ", path, "'")}) {
+      EXPECT_EQ(Run(Text(".import ", from, " bad\n.tables\n"), NoBail()), "") << file.text;
+      EXPECT_THAT(err_.str(), HasSubstr(file.message));
+      EXPECT_THAT(err_.str(), HasSubstr("Nothing was loaded"));
+      EXPECT_FALSE(result_.ok());
+    }
   }
   const std::string nul = Write("nul.csv", std::string("id,name\n1,a\0b\n", 14));
-  EXPECT_EQ(Run(Text(".import ", nul, " bad\n.tables\n")), "");
+  EXPECT_EQ(Run(Text(".import ", nul, " bad\n.tables\n"), NoBail()), "");
   EXPECT_THAT(err_.str(), HasSubstr("line 2 has a NUL byte"));
 }
 
-TEST_F(ShellTest, WarnsWhereALineMayBeATitleAndLoadsRaggedRows) {
-  const struct {
-    const char* text;
-    const char* message;
-  } files[] = {
-      {"Sales\nBy region\nid;name\n1;a\n", "set .separator and import with --skip 2"},
-      {"# Exported: Aug 27, 2022\nid,name\n1,a\n", "If it is a comment"},
-      {"id,name\n1,a\n2,b,extra\n3,c\n", "found 3 - extras ignored"},
-      {"id,name\n1,a,\n2,b,\n", "found 3 - extras ignored"},
-  };
-  for (const auto& file : files) {
-    Run(Text("drop table if exists t;\n.import ", Write("t.csv", file.text), " t\n"));
-    EXPECT_THAT(err_.str(), HasSubstr(file.message));
-    EXPECT_TRUE(result_.ok()) << file.text;
-  }
+TEST_F(ShellTest, TheAdviceOfARefusedImportWorks) {
+  const std::string empty = Write("empty.csv", "id,name\n1,a\n,\n");
+  EXPECT_EQ(Run(Text(".import --empty-rows skip ", empty, " a\nselect * from a;\n")), "1|a\n");
+  EXPECT_EQ(Run(Text(".import --empty-rows keep ", empty, " b\nselect * from b;\n")), "1|a\n|\n");
+  const std::string lists = Write("lists.csv", "tags\na;b\nc;d\n");
+  EXPECT_EQ(Run(Text(".separator ,\n.import --csv ", lists, " c\nselect * from c;\n")),
+            "a;b\nc;d\n");
 }
 
 TEST_F(ShellTest, ABrokenImportSaysWhereToGoOn) {
   std::string text = "id\n";
   for (int i = 1; i <= 12'000; ++i) text += Text(i, "\n");
   const std::string path = Write("rows.csv", text + "\xff\n12001\n");
-  Run(Text(".import ", path, " t\n"));
-  const std::string next = Text(".import --skip 10001 ", path, " t");
+  EXPECT_EQ(Run(Text(".import ", path, " t\n.tables\n"), NoBail()), "")
+      << "a file is checked first";
+  EXPECT_THAT(err_.str(), HasSubstr("Nothing was loaded"));
+  Run(Text(".import '|cat ", path, "' t\n"));
+  const std::string next = Text(".import --skip 10001 \"|cat ", path, "\" t");
   EXPECT_THAT(err_.str(), HasSubstr(next));
   Write("rows.csv", text + "12001\n");
   EXPECT_EQ(
@@ -170,7 +176,7 @@ TEST_F(ShellTest, ImportsAsSqliteDoesWhereRowsAreRefused) {
         Text("PRAGMA foreign_keys = ON;\nDROP TABLE IF EXISTS t;\nDROP TABLE IF EXISTS seen;\n",
              "CREATE TABLE ", table, ";\n.import --csv ", path, " t\nSELECT rowid, * FROM t;\n");
     const std::string seen = table.find("seen") == std::string::npos ? "" : "SELECT * FROM seen;\n";
-    EXPECT_EQ(Run(script + seen), Sqlite(script + seen)) << table;
+    EXPECT_EQ(Run(script + seen, NoBail()), Sqlite(script + seen)) << table;
   }
 }
 
@@ -205,12 +211,13 @@ TEST_F(ShellTest, ABinaryFileIsNoScript) {
   EXPECT_THAT(err_.str(), HasSubstr(Text("iconv -f WINDOWS-1252 -t UTF-8 ", latin)));
 }
 
-TEST_F(ShellTest, SaysThatAnOpenTransactionIsLost) {
+TEST_F(ShellTest, AnOpenTransactionAtTheEndIsAnError) {
   const auto warning = [this](const char* text) {
     err_.str("");
     Shell shell(Options());
     shell.RunText(text);
-    shell.WarnOfOpenTransaction();
+    shell.CheckForOpenTransaction();
+    EXPECT_EQ(shell.result().ok(), err_.str().empty());
     return err_.str();
   };
   EXPECT_THAT(warning("create table t(a); begin; insert into t values(1);"), HasSubstr("COMMIT"));

@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "cli/sql/completion.h"
 #include "cli/sql/dot_commands.h"
+#include "cli/sql/dump_writer.h"
 #include "cli/sql/mysql_dump.h"
 #include "cli/sql/prompt.h"
 #include "common/base/status.h"
@@ -62,7 +63,6 @@ Shell::Shell(ShellOptions options)
 
 void Shell::Send(const std::string& sql, const std::string& place) {
   if (!IsUtf8(sql)) {
-    runner_.Flush();
     return Fail(Text(place, place.empty() ? "" : ": ", "the statement ", HowToConvert(input_),
                      "; single bytes are written as x'...'"));
   }
@@ -84,7 +84,6 @@ void Shell::QueueStatement(const std::string& sql, const std::string& place) {
   const absl::Status status = virtual_tables_.Feed(
       sql, [this, place](const std::string& instead) { Send(instead, place); });
   if (status.ok()) return;
-  runner_.Flush();
   Fail(Text(place, place.empty() ? "" : ": ", View(status.message())));
 }
 
@@ -114,16 +113,6 @@ void Shell::ShowChanges() {
 }
 
 void Shell::TakeStatement(const Statement& statement, bool names_lines) {
-  if (dump_ == Dump::kRefused) return;
-  if (dump_ == Dump::kMysql && !options_.keeps_backslashes &&
-      HasBackslashInString(statement.text)) {
-    runner_.Flush();
-    dump_ = Dump::kRefused;
-    is_quit_ = !is_interactive_;
-    return Fail(Text("near line ", statement.line,
-                     ": stopped before a string whose MySQL escapes would be stored as they are "
-                     "written; --keep-backslashes allows that"));
-  }
   if (settings_.echoes) out() << statement.text << "\n";
   ExplainFirst(statement);
   QueueStatement(statement.text, names_lines ? Text("near line ", statement.line) : "");
@@ -193,7 +182,6 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   // A file inside a file (.read) has lines of its own.
   StatementSplitter outer = std::exchange(splitter_, {});
   const bool was_typed = std::exchange(options_.run.is_typed, false);
-  const Dump outer_dump = std::exchange(dump_, Dump::kNone);
   ProgressMeter meter(total_bytes);
   runner_.set_on_progress([&](const RunCounters& counters) {
     if (pager_ != nullptr && pager_->is_paging()) return;
@@ -201,15 +189,19 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   });
   std::string line;
   bool may_end_in_cr = true;
-  while (!is_done() && dump_ != Dump::kRefused && reader->Next(&line)) {
-    if (dump_ == Dump::kNone && !splitter_.IsInsideStatement() && MarksMysqlDump(line)) {
-      dump_ = Dump::kMysql;
-      Warn(Text(
-          "Warning: ", input_,
+  while (!is_done() && reader->Next(&line)) {
+    const bool is_between_statements = !splitter_.IsInsideStatement();
+    if (is_between_statements && !options_.keeps_backslashes && MarksMysqlDump(line)) {
+      Fail(Text(
+          input_,
           " is a MySQL dump, and this shell reads SQLite's dialect. Load it with `mariadb "
           "--host HOST --port PORT DATABASE < FILE`; `sextant database list` shows the address"));
+      break;
     }
     TakeInput(line, /*names_lines=*/true, &may_end_in_cr);
+    if (is_between_statements && line.starts_with(kEndOfFailedDump)) {
+      Fail(Text(input_, " is incomplete, because .dump failed while writing it: dump again"));
+    }
     // Whoever writes to us may wait for an answer before writing on.
     if (!reader->HasMoreNow()) runner_.Flush();
   }
@@ -218,7 +210,6 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   runner_.set_on_progress(nullptr);
   splitter_ = std::move(outer);
   options_.run.is_typed = was_typed;
-  dump_ = outer_dump;
 }
 
 absl::Status Shell::RunFile(const std::string& path) {
@@ -331,17 +322,20 @@ bool Shell::Interrupt() {
   return is_first || (pager_ != nullptr && pager_->is_paging());
 }
 
-void Shell::WarnOfOpenTransaction() {
-  if (!runner_.in_transaction() || !has_changes_) return;
-  err() << "Warning: the input ended inside a transaction, which is rolled back: run COMMIT to "
-           "keep its changes"
-        << std::endl;
+void Shell::CheckForOpenTransaction() {
+  if (runner_.is_stopped() || !runner_.in_transaction() || !has_changes_) return;
+  // If this fails, the session is lost, and the transaction with it.
+  runner_.Query("ROLLBACK").IgnoreError();
+  Fail(
+      "the input ended inside a transaction, which is rolled back. If it is a dump, its end is "
+      "missing; otherwise end the script with COMMIT or ROLLBACK");
 }
 
 void Shell::Fail(const std::string& message) {
+  runner_.Flush();
   err() << "Error: " << message << std::endl;
   has_dot_error_ = true;
-  if (options_.run.bail && !is_interactive_) is_quit_ = true;
+  runner_.NoteError();
 }
 
 absl::Status Shell::result() const {

@@ -25,7 +25,7 @@ struct ShellOptions {
   std::function<absl::Status(std::ostream&)> print_status;  // for .status
   std::ostream* out = &std::cout;
   std::ostream* err = &std::cerr;
-  bool keeps_backslashes = false;  // in the strings of a MySQL dump
+  bool keeps_backslashes = false;  // runs a MySQL dump, and takes its strings as they are written
 };
 
 // What .echo, .eqp and .changes set.
@@ -46,8 +46,8 @@ class Shell {
   // Prompts until .quit or the end of the input.
   void RunInteractively();
 
-  // Says so where the end of the input undoes something.
-  void WarnOfOpenTransaction();
+  // After all input. Fails if its end undoes changes, as that of a cut dump does.
+  void CheckForOpenTransaction();
   // How it went: OK or the worst error.
   absl::Status result() const;
   // What .exit was given.
@@ -106,9 +106,8 @@ class Shell {
   Parameters parameters_;
   bool is_output_once_ = false;
   ShellSettings settings_;
-  std::string input_ = "FILE";                                      // its name, for messages
-  bool has_changes_ = false;                                        // since the last BEGIN
-  enum class Dump { kNone, kMysql, kRefused } dump_ = Dump::kNone;  // the file that is being read
+  std::string input_ = "FILE";  // its name, for messages
+  bool has_changes_ = false;    // since the last BEGIN
   bool is_interactive_ = false;
   bool is_quit_ = false;
   bool has_dot_error_ = false;

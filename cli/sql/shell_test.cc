@@ -40,18 +40,15 @@ TEST_F(ShellTest, RunsAScriptAndPrintsRows) {
   EXPECT_TRUE(result_.ok()) << err_.str();
 }
 
-TEST_F(ShellTest, StopsAMysqlDumpOnlyBeforeAStringThatItWouldChange) {
+TEST_F(ShellTest, RefusesAMysqlDumpBeforeItDropsATable) {
   const std::string rows = "INSERT INTO m VALUES ('a\\nb'); INSERT INTO m VALUES ('c');\n";
-  Run("CREATE TABLE m(t)");
+  Run("CREATE TABLE m(t); INSERT INTO m VALUES ('plain');");
   for (const std::string title :
        {"-- MySQL dump 10.13\n", "/*M!999999\\- enable the sandbox mode */\n",
         "/*!40101 SET NAMES utf8mb4 */;\r\n"}) {
-    Run(title + "DELETE FROM m; INSERT INTO m VALUES ('plain');\n");
-    EXPECT_THAT(err_.str(), HasSubstr("is a MySQL dump"));
-    EXPECT_TRUE(result_.ok());
-    for (const std::string& changed : {rows, std::string("INSERT INTO m VALUES ('it\\'s');\n")}) {
-      Run(title + changed + "INSERT INTO m VALUES ('later');\n");
-      EXPECT_THAT(err_.str(), HasSubstr("near line 2: stopped before a string"));
+    for (const ShellOptions& options : {Options(), NoBail()}) {
+      Run(title + "DROP TABLE m;\n", options);
+      EXPECT_THAT(err_.str(), HasSubstr("is a MySQL dump"));
       EXPECT_FALSE(result_.ok());
       EXPECT_EQ(Run("SELECT t FROM m"), "plain\n");
     }
@@ -66,18 +63,39 @@ TEST_F(ShellTest, StopsAMysqlDumpOnlyBeforeAStringThatItWouldChange) {
 
 TEST_F(ShellTest, GoesOnAfterErrorsAndNamesTheirLines) {
   EXPECT_EQ(Run("create table t(a unique);\ninsert into t values(1);\n\ninsert into t values(1);\n"
-                "insert into t values(2);\nselect * from nope;\n-- comment\nselect a from t;\n"),
+                "insert into t values(2);\nselect * from nope;\n-- comment\nselect a from t;\n",
+                NoBail()),
             "1\n2\n");
   EXPECT_THAT(err_.str(), HasSubstr("Error: near line 4: UNIQUE constraint failed: t.a"));
   EXPECT_THAT(err_.str(), HasSubstr("Error: near line 6: no such table: nope"));
   EXPECT_FALSE(result_.ok());
 }
 
-TEST_F(ShellTest, BailStopsAtTheFirstError) {
-  ShellOptions options = Options();
-  options.run.bail = true;
-  EXPECT_EQ(Run("select 1;\nselect * from nope;\nselect 2;\n", options), "1\n");
+TEST_F(ShellTest, AScriptStopsAtItsFirstErrorAndCommitsNothingOfItsTransaction) {
+  EXPECT_EQ(Run("create table t(a); select 1;\nselect * from nope;\nselect 2;\n"), "1\n");
   EXPECT_FALSE(result_.ok());
+  for (const std::string wrong : {"select * from nope; ", "select '\xff'; ", "\n.nonsense\n"}) {
+    const std::string script = "begin; insert into t values(1); " + wrong + "commit;\n";
+    Run(script);
+    EXPECT_THAT(err_.str(), HasSubstr("its open transaction is rolled back"));
+    EXPECT_FALSE(result_.ok());
+    ShellOptions at_prompt = Options();
+    at_prompt.run.is_typed = true;
+    Shell user(at_prompt);
+    user.RunText("select * from nope;");
+    EXPECT_FALSE(user.is_done()) << "the prompt goes on";
+    user.RunText(".read " + Write("read.sql", script));
+    EXPECT_FALSE(user.runner().in_transaction());
+    EXPECT_EQ(Run("select count(*) from t;"), "0\n");
+  }
+}
+
+TEST_F(ShellTest, ADumpThatIsMarkedAsFailedIsAnError) {
+  Run("BEGIN TRANSACTION;\nCREATE TABLE a(v);\nROLLBACK; -- due to errors\n");
+  EXPECT_THAT(err_.str(), HasSubstr("is incomplete"));
+  EXPECT_FALSE(result_.ok());
+  EXPECT_EQ(Run("BEGIN;\nCREATE TABLE a(v);\nROLLBACK;\n.tables\n"), "");
+  EXPECT_TRUE(result_.ok());
 }
 
 TEST_F(ShellTest, ATransientErrorInATransactionStopsTheScriptAndRollsBack) {
@@ -92,12 +110,14 @@ TEST_F(ShellTest, ATransientErrorInATransactionStopsTheScriptAndRollsBack) {
   for (const std::string& between :
        {std::string(".print\n"), many, Text(".import ", csv, " t\n")}) {
     Run(Text("begin;\nupdate t set n = 1 where id = 1;\n", between, locked,
-             "commit;\ninsert into t values(4, 1);\n"));
+             "commit;\ninsert into t values(4, 1);\n"),
+        NoBail());
     EXPECT_THAT(err_.str(), HasSubstr("its open transaction is rolled back"));
     EXPECT_TRUE(absl::IsUnavailable(result_)) << result_;
     EXPECT_EQ(Run("select sum(n) from t;\n"), "0\n");
   }
-  EXPECT_EQ(Run(locked + "select 'next';\n"), "next\n") << "outside a transaction it goes on";
+  EXPECT_EQ(Run(locked + "select 'next';\n", NoBail()), "next\n")
+      << "outside a transaction it goes on";
   ShellOptions at_prompt = Options();
   at_prompt.run.is_typed = true;
   Shell user(at_prompt);
@@ -111,7 +131,7 @@ TEST_F(ShellTest, ManyStatementsTravelInGroupsAndKeepTheirOrder) {
     script += Text("insert into t values(", i % 100 == 0 ? 1 : i, ");\n");  // every 100th fails
   }
   script += "select count(*), sum(a) from t;\n";
-  EXPECT_EQ(Run(script), Text(1980, "|", 2001000 - 100 * 210, "\n"));
+  EXPECT_EQ(Run(script, NoBail()), Text(1980, "|", 2001000 - 100 * 210, "\n"));
   const std::string errors = err_.str();
   EXPECT_EQ(std::count(errors.begin(), errors.end(), '\n'), 20);
   EXPECT_THAT(errors, HasSubstr("near line 101:"));
@@ -132,7 +152,7 @@ TEST_F(ShellTest, DotCommands) {
           ".status\n.quit\nselect 'never';\n"),
       "a  b\ni\nCREATE TABLE b(x);\none,two\r\n1,\"a b\"\r\ndone\nall is well\n");
   EXPECT_TRUE(result_.ok()) << err_.str();
-  Run(".nonsense\n.mode nonsense\n.mode\n");
+  Run(".nonsense\n.mode nonsense\n.mode\n", NoBail());
   EXPECT_THAT(err_.str(), HasSubstr("there is no command .nonsense"));
   EXPECT_THAT(err_.str(), HasSubstr("there is no mode 'nonsense'"));
   EXPECT_FALSE(result_.ok());
@@ -142,7 +162,8 @@ TEST_F(ShellTest, ReadsOtherFilesAndWritesToOthers) {
   const std::string inner = Write("inner.sql", "select 'inner';\nselect * from nope;");
   const std::string output = root_ + "/out.txt";
   EXPECT_EQ(Run(Text(".read ", inner, "\n.output ", output,
-                     "\nselect 'hidden';\n.output\nselect 'end';\n")),
+                     "\nselect 'hidden';\n.output\nselect 'end';\n"),
+                NoBail()),
             "inner\nend\n");
   EXPECT_THAT(err_.str(), HasSubstr("near line 2: no such table"));
   std::ifstream file(output);
@@ -150,7 +171,7 @@ TEST_F(ShellTest, ReadsOtherFilesAndWritesToOthers) {
 }
 
 TEST_F(ShellTest, AWriteThatANodeRefusedToBeginIsNotInDoubt) {
-  Shell shell(Options());
+  Shell shell(NoBail());
   shell.RunText("create table t(a);");
   StopServing();
   shell.RunText("insert into t values(1);");
@@ -166,7 +187,7 @@ TEST_F(ShellTest, StopsWhereTheServerHasEndedATransaction) {
   Run("create table t(a);");
   for (const char* rest : {"insert into t values(2); commit; insert into t values(3);",
                            "commit; insert into t values(3);"}) {
-    Shell shell(Options());
+    Shell shell(NoBail());
     shell.RunText("begin; insert into t values(1);");
     EXPECT_EQ(Run("insert into t values(4); select count(*) from t where a = 1;"), "0\n");
     shell.RunText(rest);
@@ -181,7 +202,7 @@ TEST_F(ShellTest, StopsWhereATransactionCouldNotBegin) {
   Run("create table t(a);");
   Shell holding(Options());
   holding.RunText("begin; insert into t values(1);");
-  ShellOptions options = Options();
+  ShellOptions options = NoBail();
   options.run.timeout_ms = 20;
   EXPECT_EQ(Run("begin;\ninsert into t values(2);\ncommit;\nselect 1;\n", options), "");
   EXPECT_THAT(err_.str(), HasSubstr("near line 1"));
@@ -189,7 +210,7 @@ TEST_F(ShellTest, StopsWhereATransactionCouldNotBegin) {
 }
 
 TEST_F(ShellTest, RefusesWhatARequestCannotCarry) {
-  EXPECT_EQ(Run("select 1;\nselect '\xff';\nselect 2;\n"), "1\n2\n");
+  EXPECT_EQ(Run("select 1;\nselect '\xff';\nselect 2;\n", NoBail()), "1\n2\n");
   EXPECT_THAT(err_.str(), HasSubstr("near line 2: the statement is not valid UTF-8"));
 }
 

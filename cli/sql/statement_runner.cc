@@ -118,8 +118,7 @@ void StatementRunner::Add(QueuedStatement statement) {
     Report(&statement, std::string(View(status.message())));
     Worsen(status);
     ++counters_.statements;
-    is_stopped_ |= options_->bail;
-    return;
+    return NoteError();
   }
   if (options_->separates_reads && !collecting_.statements.empty() &&
       RunsAtWriter(statement.sql) != RunsAtWriter(collecting_.statements.back().sql)) {
@@ -275,11 +274,16 @@ void StatementRunner::HandleError(const v1::SqlError& error) {
             std::back_inserter(rest));
   if (breaks_transaction && !is_transaction_over_) {
     StopTransaction();
-  } else if (is_over || (options_->bail && !is_taken_apart)) {
+  } else if (is_over) {
     is_stopped_ = true;
-  } else if (!rest.empty()) {
-    Send({std::move(rest)});
+  } else if (!is_taken_apart) {
+    NoteError();
   }
+  if (!is_stopped_ && !rest.empty()) Send({std::move(rest)});
+}
+
+void StatementRunner::NoteError() {
+  if (options_->bail && !options_->is_typed) StopTransaction();
 }
 
 void StatementRunner::StopTransaction() {

@@ -26,7 +26,7 @@ namespace sextant::cli {
 
 struct RunOptions {
   PrintOptions print;
-  bool bail = false;        // stop at the first error
+  bool bail = true;         // a script stops at its first error
   bool show_lsn = false;    // after each statement: its commit LSN, on the error stream
   bool show_time = false;   // after each statement: how long it took, on the output stream
   bool is_typed = false;    // at the prompt, where the user decides what becomes of a transaction
@@ -69,6 +69,8 @@ class StatementRunner {
 
   // True once nothing more may run: an error under `bail`, an unknown outcome, no session.
   bool is_stopped() const { return is_stopped_; }
+  // After an error that the caller has reported: stops a script under `bail`.
+  void NoteError();
   // Makes a stopped runner usable again (the interactive shell goes on after anything).
   void Resume();
   // OK, or the worst that happened: what the exit code is made of.
@@ -110,7 +112,7 @@ class StatementRunner {
   void PrintResults(const v1::SqlResponse& response);
   void BeginResult(const v1::SqlStatement& statement, const v1::StatementResult& result);
   void HandleError(const v1::SqlError& error);
-  // After a transient error in a transaction, whose COMMIT would commit only the other statements.
+  // Stops, and rolls back a script's transaction, whose COMMIT would commit only a part of it.
   void StopTransaction();
   void CountDone(size_t count);
   void ReportError(const QueuedStatement& statement, const v1::SqlError& error);

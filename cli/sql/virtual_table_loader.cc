@@ -106,8 +106,8 @@ absl::Status VirtualTableLoader::Finish(const Write& write) {
   if (empty.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       Text(absl::StrJoin(empty, ", "),
-           ": created, but left empty. An FTS table without content holds an index and no text: "
-           "insert its texts again"));
+           ": cannot be filled. An FTS table without content holds an index and no text: load "
+           "the dump with --no-bail, which creates it empty, and insert its texts again"));
 }
 
 }  // namespace sextant::cli

@@ -99,7 +99,7 @@ class ShardChangesTest(ClusterTest):
 
         def transfer(step):
             for first in itertools.takewhile(lambda _: not done.is_set(), itertools.count(0, 20)):
-                self.attempt("sql", "-e", "".join(
+                self.attempt("sql", "--no-bail", "-e", "".join(
                     f"BEGIN IMMEDIATE; UPDATE account SET balance = balance - 1 WHERE id = {i % ACCOUNTS};"
                     f"SELECT balance FROM account WHERE id = {i * 7 % ACCOUNTS};"
                     f"UPDATE account SET balance = balance + 1 WHERE id = {(i + step) % ACCOUNTS};"

@@ -68,6 +68,11 @@ class ShellTest : public ::testing::Test {
     options.err = &err_;
     return options;
   }
+  ShellOptions NoBail() {
+    ShellOptions options = Options();
+    options.run.bail = false;
+    return options;
+  }
   std::string Write(const std::string& name, const std::string& text) {
     const std::string path = root_ + "/" + name;
     std::ofstream(path) << text;
