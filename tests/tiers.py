@@ -51,8 +51,16 @@ class Part:
         """The end of each failed test's output, which CTest has printed among hundreds of other lines."""
         tests = re.findall(r"^\d+/\d+ Test: (.*?)$.*?^Output:\n-+\n(.*?)<end of output>.*?^Test (Pass|Fail)",
                            self.log.read_text(errors="replace"), re.MULTILINE | re.DOTALL)
-        return [f"--- {name} ended with:\n{output[-TAIL_CHARACTERS:]}" for name, output, verdict in tests
-                if verdict == "Fail"]
+        return [f"{first_assertion(name, output)}--- {name} ended with:\n{output[-TAIL_CHARACTERS:]}"
+                for name, output, verdict in tests if verdict == "Fail"]
+
+
+def first_assertion(name: str, output: str) -> str:
+    """A program with many cases goes on after one has failed, so its end does not show the cause."""
+    found = re.search(r"^\S+: Failure$", output, re.MULTILINE)
+    if found is None or found.start() >= len(output) - TAIL_CHARACTERS:
+        return ""
+    return f"--- {name} first failed with:\n{output[found.start():][:TAIL_CHARACTERS]}\n"
 
 
 def count_tests(build: Path, flags: list[str]) -> int:

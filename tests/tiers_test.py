@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from tiers import PARTS
+from tiers import PARTS, TAIL_CHARACTERS, first_assertion
 
 HERE = Path(__file__).resolve().parent
 PROJECT = f"""cmake_minimum_required(VERSION 4.4)
@@ -59,6 +59,11 @@ class PartsTest(unittest.TestCase):
         status, tests, output = self.run_parts("short", "--", "-R", "many_seeds")
         self.assertEqual((status, tests), (1, []))
         self.assertIn("make test-all", output)
+
+    def test_the_first_assertion_is_shown_unless_the_end_has_it(self):
+        failure = "[ RUN      ] A.B\na_test.cc:7: Failure\nExpected: 48\n"
+        self.assertIn("a_test.cc:7: Failure\nExpected: 48", first_assertion("a", failure + "." * TAIL_CHARACTERS))
+        self.assertEqual(first_assertion("a", failure), "")
 
 
 if __name__ == "__main__":
