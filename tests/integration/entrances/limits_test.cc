@@ -172,17 +172,24 @@ TEST_P(EntranceWithSessions, TheLimitOfSessionsIsTheTrueOne) {
   std::vector<std::unique_ptr<Connection>> open;
   Answer answer;
   const std::string too_many = Text("too many SQL sessions: ", kMaxSessions);
-  if (entrance_.node == Node::kEdge) cluster_.RestartEdge(/*patience_ms=*/1000);
-  // An error that is not about the limit, as on a busy machine, does not end the loop.
-  for (int i = 0; i < 3 * kMaxSessions && answer.message.find(too_many) == std::string::npos; ++i) {
+  const bool is_edge = entrance_.node == Node::kEdge;
+  if (is_edge) cluster_.RestartEdge(/*patience_ms=*/1000);
+  // An error that is not about the limit, as on a busy machine, does not end the loop. Nor does the
+  // reader's refusal, which an edge passes on while the writer's answers are late. An edge also
+  // ends the sessions at a node that it takes for lost, and their places must be filled again.
+  int64_t sessions = 0;
+  for (int i = 0; i < 6 * kMaxSessions; ++i) {
     open.push_back(Connect(kReader));
     answer = open.back()->Run(entrance_.begin_read_only());
     if (answer.ok()) answer = open.back()->Run("SELECT count(*) FROM note");
+    if (!answer.message.contains(too_many)) continue;
+    sessions = cluster_.Metric(last_node, "sextant_sql_sessions");
+    if (!is_edge || sessions >= kMaxSessions) break;
   }
   EXPECT_THAT(answer, IsRefused({too_many, "RESOURCE_EXHAUSTED", "SQLITE_BUSY", "1040"}));
-  EXPECT_EQ(cluster_.Metric(last_node, "sextant_sql_sessions"), kMaxSessions);
+  EXPECT_EQ(sessions, kMaxSessions);
   open.clear();
-  if (entrance_.node == Node::kEdge) cluster_.RestartEdge();  // it keeps idle sessions for a while
+  if (is_edge) cluster_.RestartEdge();  // it keeps idle sessions for a while
   EXPECT_TRUE(Await([&] { return Connect(kReader)->Run("SELECT 1").ok(); }));
 }
 
