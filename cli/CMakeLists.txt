@@ -18,23 +18,25 @@ sextant_library(sextant_cli RPC
 sextant_library(sextant_operations RPC
   SOURCES operations/backup/archive_list.cc operations/backup/archive_setting.cc operations/backup/cluster_archive.cc
           operations/backup/cluster_restore.cc operations/backup/dormant_settings.cc operations/backup/export_hold.cc
-          operations/backup/import_file.cc operations/backup/restore.cc operations/backup/shard_archive.cc
-          operations/backup/storage_export.cc operations/backup/work_folder.cc operations/cluster/cluster.cc
-          operations/cluster/cluster_edge.cc operations/cluster/cluster_start.cc operations/cluster/downgrade_check.cc
-          operations/cluster/edge_routes.cc operations/cluster/local_upgrade.cc operations/cluster/locked_cluster.cc
-          operations/cluster/locked_remote.cc operations/cluster/node_control.cc operations/cluster/node_drain.cc
-          operations/cluster/node_roles.cc operations/cluster/remote.cc operations/cluster/remote_adoption.cc
-          operations/cluster/remote_upgrade.cc operations/cluster/rolling_restart.cc
-          operations/cluster/segment_change.cc operations/cluster/set_up.cc operations/cluster/upgrade.cc
-          operations/cluster/volume_repair.cc operations/databases/branch_creation.cc operations/databases/branches.cc
-          operations/databases/database_changes.cc operations/databases/database_views.cc
-          operations/databases/named_databases.cc operations/databases/scratch_volume.cc
-          operations/databases/shard_access.cc operations/databases/shard_split.cc operations/regions/local_rejoin.cc
-          operations/regions/region_list.cc operations/regions/region_promotion.cc operations/regions/region_reads.cc
-          operations/regions/region_rejoin.cc operations/regions/region_relay.cc operations/regions/region_start.cc
-          operations/regions/remote_regions.cc operations/regions/remote_rejoin.cc operations/users/shard_login.cc
-          operations/users/user_table.cc operations/users/user_transaction.cc command/compute_nodes.cc
-          command/context.cc command/engine_option.cc command/terminal.cc command/time_options.cc
+          operations/backup/import_file.cc operations/backup/restore.cc operations/backup/restored_users.cc
+          operations/backup/shard_archive.cc operations/backup/storage_export.cc operations/backup/work_folder.cc
+          operations/cluster/cluster.cc operations/cluster/cluster_edge.cc operations/cluster/cluster_start.cc
+          operations/cluster/downgrade_check.cc operations/cluster/edge_routes.cc operations/cluster/local_upgrade.cc
+          operations/cluster/locked_cluster.cc operations/cluster/locked_remote.cc operations/cluster/node_control.cc
+          operations/cluster/node_drain.cc operations/cluster/node_roles.cc operations/cluster/remote.cc
+          operations/cluster/remote_adoption.cc operations/cluster/remote_upgrade.cc
+          operations/cluster/rolling_restart.cc operations/cluster/segment_change.cc operations/cluster/set_up.cc
+          operations/cluster/upgrade.cc operations/cluster/volume_repair.cc operations/databases/branch_creation.cc
+          operations/databases/branches.cc operations/databases/database_changes.cc
+          operations/databases/database_views.cc operations/databases/named_databases.cc
+          operations/databases/scratch_volume.cc operations/databases/shard_access.cc
+          operations/databases/shard_split.cc operations/regions/local_rejoin.cc operations/regions/region_list.cc
+          operations/regions/region_promotion.cc operations/regions/region_reads.cc operations/regions/region_rejoin.cc
+          operations/regions/region_relay.cc operations/regions/region_start.cc operations/regions/remote_regions.cc
+          operations/regions/remote_rejoin.cc operations/users/shard_login.cc operations/users/user_change.cc
+          operations/users/user_rules.cc operations/users/user_table.cc operations/users/user_transaction.cc
+          command/compute_nodes.cc command/context.cc command/engine_option.cc command/terminal.cc
+          command/time_options.cc
   DEPS sextant_agent sextant_archives sextant_backup sextant_binlog sextant_cli sextant_cluster sextant_cluster_client
        sextant_edge_routes sextant_fleet_client sextant_recovery sextant_rpc sextant_sessions sextant_shard_split
        absl::cleanup CURL::libcurl)
@@ -60,8 +62,9 @@ sextant_test(cli_test RPC WHOLE
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_services sextant_sql_testing)
 sextant_test(operations_test RPC WHOLE
-             SOURCES operations/cluster/rolling_restart_test.cc operations/cluster/upgrade_test.cc
-                     operations/regions/region_rejoin_test.cc
+             SOURCES operations/backup/restored_users_test.cc operations/cluster/rolling_restart_test.cc
+                     operations/cluster/upgrade_test.cc operations/regions/region_rejoin_test.cc
+                     operations/users/user_rules_test.cc
              DEPS sextant_operations)
 sextant_command_test(log_command_test USES cluster LABELS integration
                      COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3

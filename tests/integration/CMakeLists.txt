@@ -123,6 +123,7 @@ endforeach()
 sextant_python_test(branches.Local USES cluster LABELS integration SCRIPT branches_test.py Local -v)
 sextant_python_test(branches.Staged LONG USES cluster LABELS integration SCRIPT branches_test.py Staged -v)
 sextant_python_test(branches.UnderAgents LONG USES cluster LABELS integration SCRIPT branches_test.py UnderAgents -v)
+sextant_python_test(withdrawn_access USES cluster LABELS integration SCRIPT withdrawn_access_test.py -v)
 
 # Commands that make a copy are killed at each step.
 foreach(name Local UnderAgents)

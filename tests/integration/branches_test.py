@@ -143,7 +143,7 @@ class Local(ClusterTest):
         self.assertIn("two storage nodes in each zone", self.refusal("branch", "create", "refused"))
         self.until(self.consumers, ["branch/office"])
 
-    def test_a_branch_has_the_users_of_an_earlier_point_and_expires(self):
+    def test_a_branch_of_an_earlier_point_has_users_and_expires(self):
         self.sextant("cluster", "up", "--readers", "0", "--edge")
         login = self.sextant("user", "add", "ann", "--role", "admin").strip()
         admin = {"SEXTANT_LOGIN": login}
@@ -158,8 +158,6 @@ class Local(ClusterTest):
         self.assertEqual(asked.stdout, "300\n", asked.stderr)
         taken = self.refusal("branch", "create", "trial", **admin)
         self.assertIn("already has", taken)
-        self.sextant("user", "add", "bob", "--role", "reader", **admin)
-        self.assertIn("--database trial", self.attempt("user", "remove", "bob", **admin).stderr)
         self.sextant("branch", "create", "brief", "--expires", "1s", **admin)
         self.until(lambda: self.states(**admin), {"trial": "copied"})
         self.sextant(*shlex.split(taken.split("`")[1])[1:], **admin)

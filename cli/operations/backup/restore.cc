@@ -1,8 +1,6 @@
 // See restore.h.
 #include "cli/operations/backup/restore.h"
 
-#include <sqlite3.h>
-
 #include <filesystem>
 #include <iostream>
 
@@ -15,16 +13,16 @@
 #include "cli/operations/backup/copy_steps.h"
 #include "cli/operations/backup/dormant_settings.h"
 #include "cli/operations/backup/import_file.h"
+#include "cli/operations/backup/restored_users.h"
 #include "cli/operations/backup/work_folder.h"
 #include "cli/operations/cluster/cluster_start.h"
 #include "cli/operations/cluster/locked_cluster.h"
-#include "cli/operations/cluster/remote.h"
+#include "cli/operations/databases/branches.h"
 #include "cli/operations/databases/shard_access.h"
-#include "cli/operations/users/shard_login.h"
 #include "cli/operations/users/user_table.h"
 #include "client/session.h"
 #include "client/volume.h"
-#include "common/auth/user_table.h"
+#include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/raw/layout.h"
@@ -34,7 +32,6 @@
 #include "local-cluster/local_cluster.h"
 #include "local-cluster/security.h"
 #include "sql/shard/shard_name.h"
-#include "sql/sqlite/sqlite_query.h"
 #include "status/progress_meter.h"
 
 namespace sextant::cli {
@@ -52,17 +49,36 @@ absl::Status CheckNew(const std::string& dir) {
            dir, "`, and delete it"));
 }
 
-// Whether the query counts at least one row. True after an error.
-bool CountsAny(sqlite3* database, const std::string& text) {
-  sql::SqliteQuery query(database, text);
-  return !query.Next() || query.IntegerAt(0) != 0;
+bool MayHaveUsers(const std::string& path) {
+  const auto users = UsersOfFile(path);
+  return !users.ok() || !users->empty();
 }
 
-bool MayHaveUsers(const std::string& path) {
-  sql::SqliteDatabase database;
-  return sql::OpenSqlite(path, SQLITE_OPEN_READONLY, &database) != SQLITE_OK ||
-         (CountsAny(database.get(), auth::kHasUserTable) &&
-          CountsAny(database.get(), Text("SELECT count(*) FROM ", auth::kUserTable)));
+// Nothing here knows who has lost access since, so the operator has to look.
+void ListKeptUsers(const std::string& path) {
+  std::string names;
+  for (const auth::User& user : UsersOfFile(path).value_or(std::vector<auth::User>())) {
+    names += Text(names.empty() ? "" : ", ", user.name, " (", auth::RoleName(user.role), ")");
+  }
+  if (names.empty()) return;
+  std::cerr << "the copy has the users and passwords of its time: " << Printable(names)
+            << ". Remove or renew those whose access has ended since\n";
+}
+
+// It changes the file, so that the copy never serves with other users.
+absl::Status SettleUsers(const GlobalOptions& options, const std::string& name,
+                         const WrittenDatabase& written, const std::string& path) {
+  ASSIGN_OR_RETURN(
+      const std::optional<OriginalUsers> original,
+      FindOriginalUsers(*ClusterOf(OfWholeCluster(options)), written.original, name, PresentUsers));
+  if (!original.has_value()) {
+    ListKeptUsers(path);
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(AssignUsersOfFile(path, written.first.page_bytes, original->users));
+  if (original->users.empty()) return absl::OkStatus();
+  std::cerr << "the copy has the present users of " << original->database << "\n";
+  return absl::OkStatus();
 }
 
 bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
@@ -79,8 +95,10 @@ bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
 absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::CopiedDatabase& database,
                             const std::string& writer, const std::vector<std::string>& nodes,
                             const std::function<absl::Status()>& record = nullptr) {
+  // A database without pages may have been given users.
+  ASSIGN_OR_RETURN(const uint64_t bytes, scratch.partial().Size());
   RETURN_IF_ERROR(
-      database.pages == 0
+      (database.is_sparse ? database.pages : bytes) == 0
           ? backup::FinishEmpty(writer)
           : ImportAnyFile(writer, scratch.partial().path(), database.page_bytes).status());
   RETURN_IF_ERROR(copy_filled.Hit());
@@ -90,12 +108,10 @@ absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::Copie
 }
 
 // Without TLS, shards that have users need a login to reach each other.
-absl::StatusOr<std::vector<sql::Statement>> ShardLoginFor(const GlobalOptions& main,
+absl::StatusOr<std::vector<sql::Statement>> ShardLoginFor(LockedCluster* cluster,
                                                           const std::string& path) {
   if (rpc::IsTlsOn() || !MayHaveUsers(path)) return std::vector<sql::Statement>();
-  if (main.remote == nullptr) return NewShardLogin(main.dir);
-  std::cerr << HowToLogAgentsIn(kMainDatabase) << "\n";
-  return std::vector<sql::Statement>();
+  return cluster->LoginOfRestoredShards();
 }
 
 // Creates and fills all shards but the first, and gives the file `first` their map. Main is empty
@@ -112,7 +128,7 @@ absl::Status RestoreFurtherShards(LockedCluster* cluster, const file::AtomicFile
     volumes.push_back(added);
   }
   ASSIGN_OR_RETURN(const std::vector<sql::Statement> login,
-                   ShardLoginFor(main, first.partial().path()));
+                   ShardLoginFor(cluster, first.partial().path()));
   for (size_t number = 1; number < volumes.size(); ++number) {
     std::cerr << "importing shard " << number << "\n";
     const std::string& path = written.others[number - 1]->partial().path();
@@ -161,7 +177,8 @@ absl::StatusOr<WrittenDatabase> WriteFromArchive(const backup::ArchivedShards& a
   ProgressMeter meter(0);
   ASSIGN_OR_RETURN(std::vector<backup::RestoredShard> shards,
                    backup::RestoreShards(archives, moment, file.partial(), meter.ForBytes()));
-  WrittenDatabase written{.first = shards[0].restored.database};
+  WrittenDatabase written{.first = shards[0].restored.database,
+                          .original = archives.first->volume()};
   WarnOfBranch(*archives.first, moment, written.first.lsn);
   for (backup::RestoredShard& shard : shards) {
     if (!shard.restored.is_verified) {
@@ -208,6 +225,7 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
       .page_bytes = database.page_bytes,
       .default_readers = kUsualReaders,
       .is_secure = ChooseRestoredSecurity(wanted, scratch.partial().path())};
+  ListKeptUsers(scratch.partial().path());
   const auto print = [](const std::string& line) { std::cerr << line << "\n"; };
   ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::OpenOrCreate(wanted.dir, settings, print));
   RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
@@ -245,6 +263,7 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   ASSIGN_OR_RETURN(WrittenDatabase written, write(&scratch));
   const backup::CopiedDatabase& database = written.first;
   if (name != kMainDatabase) RETURN_IF_ERROR(MergeWrittenShards(scratch, &written));
+  RETURN_IF_ERROR(SettleUsers(options, name, written, scratch.partial().path()));
   if (is_new) {
     RETURN_IF_ERROR(cluster->Create(
         {.name = name, .readers = readers, .page_bytes = database.page_bytes, .is_hidden = true},

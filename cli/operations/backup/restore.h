@@ -28,6 +28,7 @@ struct NewCluster {
 // What a restore has written into the file that it was given.
 struct WrittenDatabase {
   backup::CopiedDatabase first;  // the whole database, or shard 0
+  VolumeId original = {};        // of which it is a copy
   // Scratch files with the further shards, by their numbers.
   std::vector<std::unique_ptr<file::AtomicFile>> others = {};
   size_t merged = 0;  // further shards whose rows were added to the first
@@ -56,6 +57,7 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
 
 // Creates the database `name` of the cluster that `options` name, unless it exists and is empty,
 // and imports likewise. Only main gets shards. FAILED_PRECONDITION: it holds something.
+// If its original serves in this cluster, the copy takes the present users of that.
 // `record` is called when the volume has all its data, before a new database is revealed.
 absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const std::string& name,
                                             absl::Duration timeout, const WriteDatabase& write,

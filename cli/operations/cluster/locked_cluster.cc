@@ -54,6 +54,9 @@ class LockedLocalCluster final : public LockedCluster {
   absl::Status EnsureShardLogin() override {
     return cli::EnsureShardLogin({.dir = cluster_.dir()});
   }
+  absl::StatusOr<std::vector<sql::Statement>> LoginOfRestoredShards() override {
+    return NewShardLogin(cluster_.dir());
+  }
   absl::Status PrepareForBranch(const std::string& name, const std::string& parent,
                                 const std::string& login) override {
     const std::string text = file::Read(LoginPath(FolderOf(parent))).value_or(login);

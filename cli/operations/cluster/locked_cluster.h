@@ -6,12 +6,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "agent/client/held_lock.h"
 #include "cli/command/context.h"
 #include "common/run/deadline.h"
 #include "local-cluster/local_cluster.h"
+#include "sql/request/types.h"
 
 namespace sextant::cli {
 
@@ -49,6 +51,8 @@ class LockedCluster {
 
   // With users and without TLS, shards need a login with which they reach each other.
   virtual absl::Status EnsureShardLogin() = 0;
+  // The same for shards that are being restored. Returns what must be run on the file of each.
+  virtual absl::StatusOr<std::vector<sql::Statement>> LoginOfRestoredShards() = 0;
   // FAILED_PRECONDITION: a server or an agent would take a branch for an empty database. Without
   // TLS, edges read the users of the branch `name` with `login`, unless they have one for `parent`.
   virtual absl::Status PrepareForBranch(const std::string& name, const std::string& parent,

@@ -108,6 +108,11 @@ class LockedRemoteCluster final : public LockedCluster {
     return absl::OkStatus();
   }
 
+  absl::StatusOr<std::vector<sql::Statement>> LoginOfRestoredShards() override {
+    std::cerr << HowToLogAgentsIn(kMainDatabase) << "\n";
+    return std::vector<sql::Statement>();
+  }
+
   absl::Status CheckLock() override { return lock_->Check(); }
 
   // What the holder of the lock decides on must be the committed catalog.

@@ -15,6 +15,7 @@
 #include "cli/operations/cluster/cluster.h"
 #include "cli/operations/databases/branches.h"
 #include "cli/operations/databases/shard_access.h"
+#include "cli/operations/users/user_change.h"
 #include "client/access.h"
 #include "client/volume.h"
 #include "common/base/format.h"
@@ -176,7 +177,10 @@ absl::Status CreateBranch(const GlobalOptions& options, const WantedBranch& want
                                             .protection_groups = facts.pg_count(),
                                             .branch = branch},
                                            deadline));
-    return copy_created.Hit();
+    RETURN_IF_ERROR(copy_created.Hit());
+    if (wanted.as_of.is_now()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const GlobalOptions earlier, cluster->OptionsOf(wanted.name));
+    return TakeUsersOfParent(earlier, parent);
   };
   status = create();
   if (!status.ok()) return UndoBranch(parent, cluster.get(), wanted.name, branch.origin, status);

@@ -138,18 +138,6 @@ void SweepHolds(const GlobalOptions& options, const std::vector<DatabaseView>& d
   }
 }
 
-void WarnOfUserInBranches(const GlobalOptions& options, const std::string& user) {
-  if (options.has_given_endpoints()) return;
-  const auto databases = ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/false);
-  for (const auto& [database, running] : databases.value_or(std::vector<ListedDatabase>())) {
-    if (!database.branch.has_value() || database.state == "dropping") continue;
-    if (database.branch->origin.parent != options.database_or_main()) continue;
-    std::cerr << "warning: the branch " << database.name
-              << " has its own users, and may still admit " << user
-              << " as before: repeat the command with --database " << database.name << "\n";
-  }
-}
-
 void DropExpiredBranches(const GlobalOptions& options) {
   if (ClusterOf(options)->HasController()) return;
   const auto databases = ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/false);

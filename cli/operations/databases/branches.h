@@ -33,9 +33,6 @@ void SweepHolds(const GlobalOptions& options, const std::vector<DatabaseView>& d
 void ReleaseHold(const GlobalOptions& options, const volume::BranchOrigin& origin,
                  const std::string& branch);
 
-// A branch has a copy of the users, which a change at its parent does not reach.
-void WarnOfUserInBranches(const GlobalOptions& options, const std::string& user);
-
 // `options` with the folder of the whole cluster, in place of that of one database.
 GlobalOptions OfWholeCluster(GlobalOptions options);
 

@@ -1,16 +1,21 @@
 // See user_table.h.
 #include "cli/operations/users/user_table.h"
 
+#include <map>
 #include <utility>
 #include <variant>
 
 #include "absl/strings/match.h"
+#include "backup/files/sparse_file.h"
+#include "client/volume.h"
 #include "common/auth/user_table.h"
 #include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/raw/layout.h"
 #include "common/run/poll.h"
 #include "sql/session/user_cache.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::cli {
 namespace {
@@ -19,20 +24,34 @@ constexpr size_t kColumnsWithoutLimits = 4;
 
 }  // namespace
 
-absl::StatusOr<client::Reply> UserTable::Ask(std::string sql, std::vector<client::Value> parameters,
-                                             std::string ends_sessions_of) {
-  client::Request request;
-  request.statements.push_back({std::move(sql), std::move(parameters)});
-  request.manages_users = true;
-  request.ends_sessions_of = std::move(ends_sessions_of);
-  return session_.Execute(std::move(request));
+UserTable::UserTable(client::Session* session)
+    : ask_([session](sql::Statement statement,
+                     std::string ends_sessions_of) -> absl::StatusOr<std::vector<sql::Row>> {
+        client::Request request;
+        request.statements.push_back({std::move(statement.sql), std::move(statement.parameters)});
+        request.manages_users = true;
+        request.ends_sessions_of = std::move(ends_sessions_of);
+        ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(std::move(request)));
+        return reply.rows();
+      }) {}
+
+UserTable::UserTable(sqlite3* file)
+    : ask_([file](
+               const sql::Statement& statement,
+               const std::string& /*ends_sessions_of*/) -> absl::StatusOr<std::vector<sql::Row>> {
+        std::vector<sql::Row> rows;
+        sql::SqliteQuery query(file, statement.sql, statement.parameters);
+        if (query.Finish(&rows) == SQLITE_OK) return rows;
+        return absl::DataLossError(Text("cannot use the table of users: ", sqlite3_errmsg(file)));
+      }) {}
+
+absl::StatusOr<std::vector<sql::Row>> UserTable::Ask(std::string sql, sql::Row parameters,
+                                                     std::string ends_sessions_of) {
+  return ask_({std::move(sql), std::move(parameters)}, std::move(ends_sessions_of));
 }
 
 absl::StatusOr<std::vector<auth::User>> UserTable::List() {
-  return sql::ReadUsers([this](const char* query) -> absl::StatusOr<std::vector<sql::Row>> {
-    ASSIGN_OR_RETURN(const client::Reply reply, Ask(query));
-    return reply.rows();
-  });
+  return sql::ReadUsers([this](const char* query) { return Ask(query); });
 }
 
 // A stored table may lack the columns of limits, and gets them when it needs them.
@@ -45,8 +64,8 @@ absl::Status UserTable::Put(const auth::User& user) {
           .status());
   const auth::LoginLimits& limits = user.limits;
   if (limits == auth::LoginLimits()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const client::Reply stored, Ask(auth::kSelectUsers));
-  if (stored.rows()[0].size() == kColumnsWithoutLimits) {
+  ASSIGN_OR_RETURN(const auto stored, Ask(auth::kSelectUsers));
+  if (stored[0].size() == kColumnsWithoutLimits) {
     for (const char* alter : auth::kAddLimitColumns) RETURN_IF_ERROR(Ask(alter).status());
   }
   std::vector<client::Value> values = {user.name, {}, {}};
@@ -57,16 +76,42 @@ absl::Status UserTable::Put(const auth::User& user) {
       .status();
 }
 
+absl::Status UserTable::Remove(const std::string& name) {
+  return Ask("DELETE FROM main._sextant_user WHERE name = ?1", {name}).status();
+}
+
+absl::Status UserTable::Assign(const std::vector<auth::User>& users) {
+  ASSIGN_OR_RETURN(const std::vector<auth::User> stored, List());
+  std::map<std::string, auth::User> left;
+  for (const auth::User& user : stored) left.emplace(user.name, user);
+  for (const auth::User& user : users) {
+    const auto same_name = left.extract(user.name);
+    if (same_name.empty() || same_name.mapped() != user) RETURN_IF_ERROR(Put(user));
+  }
+  for (const auto& [name, user] : left) RETURN_IF_ERROR(Remove(name));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<auth::User>> PresentUsers(const std::vector<std::string>& nodes) {
+  const absl::StatusOr<client::Page> first =
+      client::Volume(nodes, {.is_physical = true}).ReadPage(0);
+  if (first.ok() && backup::IsCopiedSparsely(first->bytes) && !raw::IsRawHeader(first->bytes)) {
+    return std::vector<auth::User>();
+  }
+  RETURN_IF_ERROR(first.status());
+  return UserTable(client::Client(nodes).NewSession().get()).List();
+}
+
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(
       {.preference = client::Preference::kOnly, .patience = absl::Seconds(10)});
   UserTable table(session.get());
-  ASSIGN_OR_RETURN(const client::Reply tables, table.Ask(auth::kHasUserTable));
-  if (std::get<int64_t>(tables.rows()[0][0]) == 0) return 0;
-  ASSIGN_OR_RETURN(const client::Reply users,
+  ASSIGN_OR_RETURN(const auto tables, table.Ask(auth::kHasUserTable));
+  if (std::get<int64_t>(tables[0][0]) == 0) return 0;
+  ASSIGN_OR_RETURN(const auto users,
                    table.Ask(Text("SELECT count(*) FROM main.", auth::kUserTable)));
-  return std::get<int64_t>(users.rows()[0][0]);
+  return std::get<int64_t>(users[0][0]);
 }
 
 // A node answers a request that manages users only after it has read them again. A reader may not
