@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "backup/files/foreign_page_finder.h"
 #include "common/auth/user_table.h"
 #include "common/rpc/logging.h"
 #include "common/run/await.h"
@@ -44,6 +45,13 @@ std::vector<PageNo> PagesOfUsers(sql::SqlExecutor& executor) {
     pages.emplace_back(*number - 1);
   }
   return pages;
+}
+
+// OUT_OF_RANGE: an import is unfinished.
+absl::StatusOr<bool> HasTables(sql::SqlExecutor& executor) {
+  const auto rows = QueryUsers(executor, "SELECT 1 FROM main.sqlite_schema LIMIT 1");
+  if (!rows.ok()) return rows.status();
+  return !rows->empty();
 }
 
 }  // namespace
@@ -115,6 +123,11 @@ absl::Status DatabaseUsers::AwaitCurrent() {
   return run::Await([&](const auto& done) { WhenCurrent(done); });
 }
 
+absl::Status DatabaseUsers::CheckNoImport() const {
+  std::lock_guard lock(mutex_);
+  return no_import_;
+}
+
 bool DatabaseUsers::WasRemoved(const std::string& user) const {
   std::lock_guard lock(mutex_);
   const auto found = is_removed_.find(user);
@@ -147,6 +160,9 @@ void DatabaseUsers::ReadIfChanged() {
   if (!executor.ok()) return;
   const Lsn now = (*executor)->engine().vdl();
   if (SkipIfUnchanged((*executor)->engine(), now)) return;
+  // This comes first, so that the users are at least as new as the tables.
+  const absl::StatusOr<bool> has_tables =
+      had_tables_ ? absl::StatusOr<bool>(true) : HasTables(**executor);
   const absl::StatusOr<sql::Users> users =
       sql::ReadUsers([&](const char* query) { return QueryUsers(**executor, query); });
   if (!users.ok()) {
@@ -154,6 +170,9 @@ void DatabaseUsers::ReadIfChanged() {
     return;
   }
   std::vector<PageNo> pages = PagesOfUsers(**executor);
+  if (!has_tables.ok()) pages.clear();
+  // An import begins with this page.
+  if (!pages.empty() && !has_tables.value_or(false)) pages.emplace_back(backup::kImportNotePage);
   const bool has_changed = cache_.Set(*users);
   if (has_changed) NoteNames(*users);
   {
@@ -166,6 +185,8 @@ void DatabaseUsers::ReadIfChanged() {
   std::lock_guard lock(mutex_);
   seen_ = now;
   pages_ = std::move(pages);
+  no_import_ = absl::IsOutOfRange(has_tables.status()) ? has_tables.status() : absl::OkStatus();
+  had_tables_ = has_tables.value_or(false);
 }
 
 }  // namespace sextant::server

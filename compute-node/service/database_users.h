@@ -7,6 +7,7 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -45,6 +46,10 @@ class DatabaseUsers {
   void WhenCurrent(std::function<void(absl::Status)> done);
   // The same, and blocks.
   absl::Status AwaitCurrent();
+  // Whether the database has had a table at a time when its users were read. No import can follow.
+  bool had_tables() const { return had_tables_; }
+  // Not OK: an import was unfinished when the users were read last.
+  absl::Status CheckNoImport() const;
   // Whether this node has known the user, and does so no longer.
   bool WasRemoved(const std::string& user) const;
 
@@ -57,6 +62,7 @@ class DatabaseUsers {
 
   const std::function<void()> changed_;
   Attachment<sql::SqlExecutor> executor_;
+  std::atomic<bool> had_tables_ = false;
 
   mutable std::mutex mutex_;     // of what follows
   std::function<void()> known_;  // of the executor attached last, until it was called
@@ -64,6 +70,7 @@ class DatabaseUsers {
   std::vector<PageNo> pages_;    // of their table then; empty: not known
   std::map<std::string, bool> is_removed_;  // of all names so far
   bool is_known_ = false;
+  absl::Status no_import_;
   sql::UserCache cache_;  // last: its thread uses all of the above
 };
 

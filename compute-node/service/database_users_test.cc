@@ -7,6 +7,7 @@
 
 #include <list>
 
+#include "backup/files/foreign_page_finder.h"
 #include "common/auth/authorization.h"
 #include "common/auth/user_table.h"
 #include "common/run/await.h"
@@ -123,6 +124,56 @@ TEST_F(DatabaseUsersTest, TheFirstUserCountsAsSoonAsTheNodeHasThatCommit) {
   });
   ASSERT_FALSE(added.error.has_value()) << added.error->message;
   EXPECT_THAT(Ask("", "SELECT a FROM t"), HasSubstr("requires a login"));
+}
+
+// As for an import, no session announces the commit that brings both the tables and the users.
+TEST_F(DatabaseUsersTest, ADatabaseThatAppearsWithUsersAdmitsNobodyWithoutALogin) {
+  grpc::ClientContext reading, writing;
+  const auto reader = Open("", &reading), writer = Open("", &writing);
+  EXPECT_EQ(Say(reader.get(), Request("SELECT 1")), "done");
+  EXPECT_EQ(Say(writer.get(), Request("SELECT 1")), "done");
+  const auto added = run::Await<sql::Response>([&](const auto& done) {
+    executor_.Batch(
+        {.statements = {{.sql = auth::kMakeUserTable},
+                        {.sql = "INSERT INTO _sextant_user VALUES('ada', 'admin', '', '')"},
+                        {.sql = "CREATE TABLE t(a)"}},
+         .manages_users = true},
+        done, "test");
+  });
+  ASSERT_FALSE(added.error.has_value()) << added.error->message;
+  const Lsn head = volume_.head();
+  EXPECT_NE(Say(writer.get(), Request("INSERT INTO t VALUES(1)")), "done");
+  EXPECT_NE(Say(reader.get(), Request("SELECT a FROM t")), "done");
+  EXPECT_THAT(Ask("", "INSERT INTO t VALUES(1)"), HasSubstr("requires a login"));
+  EXPECT_EQ(volume_.head(), head);
+}
+
+TEST_F(DatabaseUsersTest, AClientWithoutALoginOnlyReadsDuringAnImport) {
+  const auto write_note = [this](std::string note) {
+    const PageNo page(backup::kImportNotePage);
+    const compute::PageRef base = *volume_.ReadPage(**volume_.OpenView(volume_.head()), page);
+    note.resize(4096);
+    return volume_.Append({{page, base, note}}).ok();
+  };
+  ASSERT_TRUE(write_note(std::string(backup::kImportNote)));
+  grpc::ClientContext context;
+  const auto stream = Open("", &context);
+  EXPECT_EQ(Say(stream.get(), Request("BEGIN IMMEDIATE")), "done");
+  EXPECT_FALSE(service_.sessions().FindWriteLockHolder().has_value());
+  EXPECT_EQ(Say(stream.get(), Request("ROLLBACK")), "done");
+  context.TryCancel();
+  EXPECT_THAT(Ask("", "CREATE TABLE t(a)"), HasSubstr(backup::kImportIsUnfinished));
+  EXPECT_EQ(Ask("", "SELECT 'one'"), "one");
+  ASSERT_TRUE(write_note(""));
+  EXPECT_EQ(Ask("", "CREATE TABLE t(a)"), "done");
+}
+
+// An edge logs in as an admin, and learns of the first user later than its compute nodes.
+TEST_F(DatabaseUsersTest, TheClientOfAnEdgeNeedsALoginToo) {
+  AddUser("", "ada", "admin");
+  v1::SqlRequest request = Request("CREATE TABLE t(a)");
+  request.mutable_on_behalf_of()->set_key(1);
+  EXPECT_THAT(Ask("ada:ada-secret", request), HasSubstr("requires a login"));
 }
 
 TEST_F(DatabaseUsersTest, TheCommitsOfAnotherEngineNeedNoQuery) {

@@ -49,6 +49,8 @@ class NodeSessions final : public sql::SessionRegistry {
   void WhenUsersAreCurrent(const std::function<void(absl::Status)>& done) override {
     users_ != nullptr ? users_->WhenCurrent(done) : done(absl::OkStatus());
   }
+  bool HadTables() const override { return users_ == nullptr || users_->had_tables(); }
+  absl::Status CheckNoImport() const override { return users_->CheckNoImport(); }
   auth::Target served_target() override;
   bool WasRemoved(const std::string& user) const override {
     return users_ != nullptr && users_->WasRemoved(user);

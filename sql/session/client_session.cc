@@ -99,9 +99,42 @@ void ClientSession::Execute(Request request, std::shared_ptr<ResponseSink> sink,
     self->EndRequest();
     finished();
   };
-  if (const absl::Status begun = BeginRequest(&request); !begun.ok()) {
+  absl::Status begun = BeginRequest(&request);
+  // An import brings its users and its rows with one commit, which no session announces.
+  may_meet_import_ = has_no_login() && !was_managing_users_ && !registry_.HadTables();
+  if (!begun.ok() || !may_meet_import_ || registry_.AreUsersCurrent()) {
+    return Run(std::move(begun), std::move(request), std::move(sink), std::move(done));
+  }
+  registry_.WhenUsersAreCurrent([this, waiting = std::make_shared<Request>(std::move(request)),
+                                 sink = std::move(sink),
+                                 done = std::move(done)](const absl::Status& current) {
+    Run(current, std::move(*waiting), sink, done);
+  });
+}
+
+// A write could wait for the last commit of an import, and then run on what that has brought.
+absl::Status ClientSession::AdmitWithoutLogin(Request* request) {
+  if (may_meet_import_ && !request->manages_users && !request->shard.has_value()) {
+    why_only_reads_ = registry_.CheckNoImport();
+    if (!why_only_reads_.ok()) request->role = auth::Role::kReader;
+  }
+  // An edge with a login of its own learns of the first user later than this node does.
+  // Routers may leave the user out.
+  const bool is_of_edge = proxied_ && !request->shard.has_value() && !client_.login.user.empty();
+  if (!may_meet_import_ && !is_of_edge) return absl::OkStatus();
+  absl::Status allowed = registry_.CheckLogin({});
+  if (absl::IsUnauthenticated(allowed)) Close(allowed);
+  return allowed;
+}
+
+void ClientSession::Run(absl::Status allowed, Request request, std::shared_ptr<ResponseSink> sink,
+                        std::function<void()> done) {
+  why_only_reads_ = absl::OkStatus();
+  if (allowed.ok() && has_no_login() && !was_managing_users_) allowed = AdmitWithoutLogin(&request);
+  if (!allowed.ok()) {
     Response refused{.id = request.id, .is_last = true};
-    refused.error = ErrorFromStatus(begun, why_closed().ok() && !absl::IsFailedPrecondition(begun));
+    refused.error =
+        ErrorFromStatus(allowed, why_closed().ok() && !absl::IsFailedPrecondition(allowed));
     return Forward(std::move(refused), sink, [done = std::move(done)](bool) { done(); });
   }
   // Nobody changes backend_ during a request, but the request may end inside this call.
@@ -176,7 +209,7 @@ void ClientSession::Forward(Response response, const std::shared_ptr<ResponseSin
     return !result.columns.empty() || !result.rows.empty();
   });
   if (!has_rows || was_managing_users_ || withheld_.has_value() ||
-      (user().empty() && std::exchange(has_shown_rows_, true))) {
+      (user().empty() && !may_meet_import_ && std::exchange(has_shown_rows_, true))) {
     return Deliver(std::move(response), sink, std::move(sent));
   }
   if (registry_.AreUsersCurrent()) {
@@ -218,6 +251,11 @@ void ClientSession::Deliver(Response response, const std::shared_ptr<ResponseSin
     if (response.error) response.error->ends_session |= !why_closed_.ok();
     if (!response.in_transaction && !response.has_state) proxied_.reset();
     if (!in_transaction) statement_.clear();
+  }
+  if (response.error && response.error->code == absl::StatusCode::kPermissionDenied &&
+      !why_only_reads_.ok()) {
+    response.error->code = why_only_reads_.code();
+    response.error->message = Text(why_only_reads_.message());
   }
   if (response.error && response.error->is_write_lock_timeout) {
     response.error->message += registry_.DescribeLockHolder();

@@ -112,6 +112,10 @@ class ClientSession : public std::enable_shared_from_this<ClientSession> {
 
   absl::Status ConnectLocked(bool is_counted);
   absl::Status BeginRequest(Request* request);
+  // Runs the request if it is `allowed`, and refuses it otherwise.
+  void Run(absl::Status allowed, Request request, std::shared_ptr<ResponseSink> sink,
+           std::function<void()> done);
+  absl::Status AdmitWithoutLogin(Request* request);
   void Forward(Response response, const std::shared_ptr<ResponseSink>& sink,
                std::function<void(bool)> sent);
   void WithholdOnError(const absl::Status& why, const Response& response);
@@ -122,6 +126,7 @@ class ClientSession : public std::enable_shared_from_this<ClientSession> {
   void CloseLocked(const absl::Status& why);
   void AfterEnd();
   void ResumeUser();
+  bool has_no_login() const { return user().empty() && !client_.login.is_by_certificate; }
   const std::string& user() const { return proxied_ ? proxied_->user : client_.login.user; }
 
   SessionRegistry& registry_;
@@ -131,6 +136,8 @@ class ClientSession : public std::enable_shared_from_this<ClientSession> {
   bool has_managed_users_ = false;   // in the current transaction
   bool was_managing_users_ = false;  // when the request began; such a transaction may finish
   bool has_shown_rows_ = false;
+  bool may_meet_import_ = false;  // It has no login, and the database had no tables when it began.
+  absl::Status why_only_reads_;
   size_t results_sent_ = 0;
   std::optional<Error> withheld_;  // takes the place of all further results
   std::string suspended_user_;     // until that transaction ends; empty: none

@@ -77,6 +77,10 @@ class SessionRegistry {
   virtual void WhenUsersAreCurrent(const std::function<void(absl::Status)>& done) {
     done(absl::OkStatus());
   }
+  // False: the database had no tables when the users were read, so an import may bring users.
+  virtual bool HadTables() const { return true; }
+  // Not OK: an import was unfinished then.
+  virtual absl::Status CheckNoImport() const { return absl::OkStatus(); }
   // The target whose logins are served here; kAny: all are.
   virtual auth::Target served_target() { return auth::Target::kAny; }
   // For the client of an edge, of whom only the name is known here.
