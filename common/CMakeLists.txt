@@ -11,7 +11,8 @@ sextant_core_library(sextant_base
 # sextant_io: files, threads, credentials and channels. The client library has them too.
 sextant_library(sextant_io
                 SOURCES auth/authorization.cc auth/certificate.cc auth/secret.cc auth/user_registry.cc
-                        channel/call_sender.cc channel/connection.cc channel/loop.cc channel/peer_certificate.cc
+                        channel/call_sender.cc channel/connection.cc channel/loop.cc channel/peer_account.cc
+                        channel/peer_certificate.cc
                         channel/shared_port.cc channel/sockets.cc channel/tls_end.cc channel/wire.cc file/atomic_file.cc
                         file/directory_origin.cc file/file.cc file/scratch.cc file/stamped_file.cc run/idle.cc
                         run/periodic_task.cc run/process_limits.cc run/thread.cc run/timer_queue.cc run/watchdog.cc
@@ -47,5 +48,6 @@ sextant_test(common_test WHOLE
 sextant_test(channel_test WHOLE
              SOURCES channel/connection_test.cc channel/frames_test.cc channel/shared_port_test.cc run/thread_test.cc
                      run/periodic_task_test.cc run/timer_queue_test.cc run/worker_pool_test.cc channel/calls_test.cc
+                     channel/peer_account_test.cc
              DEPS sextant_io sextant_testing absl::synchronization)
 sextant_test(process_limits_test WHOLE SOURCES run/process_limits_test.cc DEPS sextant_io sextant_testing)

@@ -114,6 +114,7 @@ x-ap-storage: &ap-storage
 x-sql: &sql
   image: ${SEXTANT_IMAGE:-sextant:local}
   restart: unless-stopped
+  environment: {SEXTANT_INSECURE: "true"}
   healthcheck:
     test: [CMD, sextant, ping, "127.0.0.1:7200"]
     interval: 5s
@@ -278,6 +279,7 @@ services:
     restart: unless-stopped
     environment:
       SEXTANT_LOGIN: "${SEXTANT_LOGIN:-}"  # of an admin, once the database has users
+      SEXTANT_INSECURE: "true"
       SEXTANT_READS_FROM: nearest  # --reads-from, as a variable so that the previous release starts too
     command:
       - sextant-edge-node

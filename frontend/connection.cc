@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "common/base/text.h"
+#include "common/channel/peer_account.h"
 #include "common/channel/sockets.h"
 #include "frontend/event_loop.h"
 
@@ -23,7 +24,10 @@ constexpr auto kClientPollInterval = std::chrono::milliseconds(100);
 
 }  // namespace
 
-Connection::Connection(Socket socket, EventLoop* loop) : loop_(*loop), socket_(std::move(socket)) {
+Connection::Connection(Socket socket, EventLoop* loop)
+    : loop_(*loop),
+      socket_(std::move(socket)),
+      is_stranger_(channel::IsStranger(socket_.native_handle())) {
   Error ignored;
   std::ignore = socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
 }

@@ -75,6 +75,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   EventLoop& loop_;
   Socket socket_;
+  const bool is_stranger_;  // See common/channel/peer_account.h.
 
  private:
   using Parts = absl::InlinedVector<boost::asio::const_buffer, 12>;

@@ -3,8 +3,10 @@
 
 #include <utility>
 
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/local_address.h"
 #include "common/rpc/tls.h"
 #include "frontend/http/http_server.h"
 
@@ -24,6 +26,26 @@ absl::StatusOr<std::shared_ptr<rpc::TlsContext>> ContextForClients(const Listene
 
 bool HasTls(const ListenerTls& tls, std::string_view protocol) {
   return !tls.IsPlaintext(protocol) && (!tls.cert.empty() || !rpc::TlsInUse().cert.empty());
+}
+
+absl::Status CheckListenersAreClosed(const std::string& http_listen,
+                                     const std::string& mysql_listen, const ListenerTls& tls,
+                                     bool needs_login) {
+  for (const auto& [protocol, listen] :
+       {std::pair(kHttpProtocol, http_listen), std::pair(kMysqlProtocol, mysql_listen)}) {
+    if (!ParseHostPort(listen).has_value() || rpc::IsLocalAddress(listen)) continue;
+    const bool is_settled = HasTls(tls, protocol) || tls.IsPlaintext(protocol);
+    const bool has_logins = needs_login || rpc::IsTlsOn();
+    if (is_settled && has_logins) continue;
+    const char* const remedy =
+        is_settled   ? "without a login while there are no users: give --require-login"
+        : has_logins ? "without TLS: give --frontend-tls-cert or --frontend-plaintext"
+                     : "without TLS: give --tls-cert and --tls-ca";
+    return absl::InvalidArgumentError(
+        Text("--", protocol, "-listen ", listen, " would admit other hosts ", remedy,
+             ", or accept that with --insecure or SEXTANT_INSECURE=true"));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Listeners::Start(const std::string& http_listen, const std::string& mysql_listen,

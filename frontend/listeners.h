@@ -23,6 +23,12 @@ namespace sextant::frontend {
 // Whether the port of `protocol` speaks TLS.
 bool HasTls(const ListenerTls& tls, std::string_view protocol);
 
+// INVALID_ARGUMENT: a port would admit other hosts without a login, or in plain text that nobody
+// has asked for. `needs_login`: --require-login. Call it once TLS is set up.
+absl::Status CheckListenersAreClosed(const std::string& http_listen,
+                                     const std::string& mysql_listen, const ListenerTls& tls,
+                                     bool needs_login);
+
 class Listeners {
  public:
   // `sessions` and `authenticator` are those of `database`. They and `others` outlive it.

@@ -27,6 +27,7 @@
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/peer_account.h"
 #include "common/run/thread.h"
 
 namespace sextant::fault {
@@ -252,7 +253,8 @@ class EpollRelay final : public Relay {
       const int from = ::accept4(link->listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
       if (from < 0) return;
       const int to = link->target.NewSocket();
-      if (link->fault.is_cut || to < 0 ||
+      // The target would take a stranger for the relay's own account.
+      if (link->fault.is_cut || to < 0 || channel::IsStranger(from) ||
           (::connect(to, link->target.get(), link->target.size) != 0 && errno != EINPROGRESS)) {
         CloseWithReset(from);
         if (to >= 0) ::close(to);

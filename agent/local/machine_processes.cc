@@ -14,6 +14,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/poll.h"
+#include "local-cluster/accounts.h"
 #include "local-cluster/addresses.h"
 #include "local-cluster/launch_command.h"
 
@@ -82,6 +83,7 @@ absl::StatusOr<ProcessId> LaunchAgent(const MachineList& list, const LocalMachin
   add("--token-file", list.is_secure ? list.tls_folder() + "/token" : "");
   if (!list.is_secure) launch.command.emplace_back("--insecure");
   if (!list.has_edges) launch.command.emplace_back("--no-edge");
+  SetOwnerOnly(!list.is_secure && AdmitsOnlyOwner(list.dir), &launch);
   return Launch(launch);
 }
 

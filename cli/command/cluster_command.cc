@@ -422,9 +422,14 @@ void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
       "--edge,!--no-edge", [flags](int64_t count) { flags->settings.has_edge = count > 0; },
       "Adds an edge, whose addresses for MySQL and HTTP survive failovers; one per region. The "
       "cluster keeps it until --no-edge.");
-  verb->add_flag("--secure", flags->settings.is_secure,
-                 "Requires a cluster certificate or a user login, and encrypts all connections; "
-                 "also works on a stopped cluster that was created without it.");
+  args::Option* const secure = verb->add_flag(
+      "--secure", flags->settings.is_secure,
+      "Requires a cluster certificate or a user login, and encrypts all connections; "
+      "also works on a stopped cluster that was created without it.");
+  verb->add_flag("--insecure", flags->settings.is_insecure,
+                 "Admits every account of this host, and lets the ports for clients listen beyond "
+                 "it, without TLS; also works on a stopped cluster. The cluster keeps it.")
+      ->excludes(secure);
   verb->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.")
       ->check(args::IsMember({"trace", "debug", "info", "warn", "error", "off"}));
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the writer to serve.")

@@ -19,6 +19,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/tls.h"
+#include "local-cluster/accounts.h"
 #include "local-cluster/local_edge.h"
 #include "local-cluster/security.h"
 
@@ -69,6 +70,11 @@ absl::StatusOr<MachineList> RecordRequest(const std::string& dir, const Machines
     RETURN_IF_ERROR(CheckRequestFits(list, request));
   } else {
     ASSIGN_OR_RETURN(list.settings, NewSettings(request.settings));
+    if (!list.is_secure) RETURN_IF_ERROR(CloseToOtherAccounts(list.dir));
+  }
+  if (request.settings.is_insecure) {
+    const bool runs = !ProcessesOfMachines(list.dir).empty();
+    RETURN_IF_ERROR(OpenToOtherAccounts(list.dir, list.is_secure, runs));
   }
   list.has_edges = request.settings.has_edge.value_or(list.has_edges);
   RETURN_IF_ERROR(AddMachines(request.count.value_or(kFewestLocalMachines), &list));

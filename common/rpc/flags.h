@@ -33,11 +33,18 @@ struct CommonFlags {
   ServerOptions server;  // --listen, --metrics-listen, --ready-file
   LogOptions log;        // --log-level, --log-format; `process` and `node` are the caller's to fill
   TlsFiles tls;          // --tls-cert, --tls-key, --tls-ca; in use once the flags are parsed
+  bool is_insecure = false;
 };
 
-// Adds --listen, --metrics-listen, --ready-file, --failpoint, --log-level, --log-format and those
-// of TLS; their defaults are what `flags` holds now.
+// Adds --listen, --metrics-listen, --ready-file, --failpoint, --log-level, --log-format, --insecure
+// and those of TLS; their defaults are what `flags` holds now.
 void AddCommonFlags(args::Command* app, CommonFlags* flags);
+
+// Whether the server may listen beyond its host without TLS: it has --insecure, or an agent has
+// started it. An agent gives its servers TLS unless it has --insecure itself.
+bool MayBeInsecure(const CommonFlags& flags);
+// INVALID_ARGUMENT: --listen would admit other hosts without TLS. Call it once TLS is set up.
+absl::Status CheckListenIsClosed(const CommonFlags& flags);
 
 // What a size may be, both ends included.
 struct ByteRange {

@@ -11,10 +11,12 @@
 #include <signal.h>
 #include <spdlog/spdlog.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <filesystem>
@@ -25,6 +27,7 @@
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/peer_account.h"
 #include "common/channel/shared_port.h"
 #include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
@@ -80,6 +83,25 @@ absl::Status WriteReadyFile(const std::string& path, const std::string& listen,
   return absl::UnavailableError(Text("no ready file: ", View(written.message())));
 }
 
+// Closes the connections of strangers, and passes the others on.
+channel::SharedPort::Taker RefusingStrangers(channel::SharedPort::Taker take) {
+  return [take = std::move(take)](int fd) {
+    if (!channel::IsStranger(fd)) return take(fd);
+    static std::atomic<bool> has_warned = false;
+    const std::optional<uid_t> account = channel::AccountOfPeer(fd);
+    if (account.has_value() && !has_warned.exchange(true)) {
+      spdlog::warn(
+          "refusing the connections of other accounts; `sextant cluster up --insecure` admits "
+          "them{}",
+          Fields("uid", *account));
+    }
+    // Unread bytes would turn the end into a reset, which clients do not explain.
+    std::array<char, 4096> unread{};
+    recv(fd, unread.data(), unread.size(), MSG_DONTWAIT);
+    close(fd);
+  };
+}
+
 class ServerImpl : public Server {
  public:
   ~ServerImpl() override { Stop(); }
@@ -92,7 +114,9 @@ class ServerImpl : public Server {
     std::shared_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor;
     const bool is_tcp = !options.listen.starts_with("unix:");
     const auto credentials = ServerCredentials(!options.lets_users_in);
-    if (options.take_frames != nullptr && is_tcp) {
+    const bool checks_accounts = channel::IsOwnerOnly() && !options.is_public;
+    if (checks_accounts) RETURN_IF_ERROR(channel::CheckAccountsAreKnown());
+    if ((options.take_frames != nullptr || checks_accounts) && is_tcp) {
       absl::StatusOr<std::unique_ptr<channel::SharedPort>> shared =
           channel::SharedPort::Listen(options.listen);
       if (!shared.ok()) return CannotListen(options.listen);
@@ -129,13 +153,16 @@ class ServerImpl : public Server {
     }
     SetReady(false);
     if (shared_port_ != nullptr) {
-      shared_port_->Serve(options.take_frames, [acceptor](int fd) {
+      const channel::SharedPort::Taker take_grpc = [acceptor](int fd) {
         grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
         connection.fd = fd;
         // Current versions of gRPC demand a descriptor here, although they do nothing with it.
         connection.listener_fd = fd;
         acceptor->HandleNewConnection(&connection);
-      });
+      };
+      const auto& take_frames = options.take_frames != nullptr ? options.take_frames : take_grpc;
+      shared_port_->Serve(checks_accounts ? RefusingStrangers(take_frames) : take_frames,
+                          checks_accounts ? RefusingStrangers(take_grpc) : take_grpc);
     }
     if (run::IsWatching()) StartProbe();
     return absl::OkStatus();
@@ -260,11 +287,6 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(
         WriteReadyFile(options.ready_file, server->address(), server->metrics_address()));
   }
   return std::unique_ptr<Server>(std::move(server));
-}
-
-bool IsLocalAddress(const std::string& address) {
-  return address.starts_with("127.") || address.starts_with("localhost:") ||
-         address.starts_with("[::1]:") || address.starts_with("unix:");
 }
 
 void PrepareServerProcess() {

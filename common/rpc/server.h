@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/local_address.h"
 #include "common/rpc/metrics_server.h"
 
 namespace grpc {
@@ -46,6 +47,8 @@ struct ServerOptions {
   std::function<void(int fd)> take_frames = nullptr;
   // With TLS: clients without a certificate come in, too; the services ask them who they are.
   bool lets_users_in = false;
+  // The port tells only health or addresses, so it admits every account (channel/peer_account.h).
+  bool is_public = false;
   // When set, the metrics address has its JSON at /status.
   std::function<std::string()> status = nullptr;
   HealthPaths checks = {};  // The metrics address answers them.
@@ -67,9 +70,6 @@ class Server {
   // Refuses new calls, lets calls under way finish for up to `grace_ms`, then cancels them.
   virtual void Stop(int grace_ms = 3000) = 0;
 };
-
-// Whether nobody but this host reaches "HOST:PORT": a loopback address, or a socket in a file.
-bool IsLocalAddress(const std::string& address);
 
 // Call first in main(). Blocks SIGTERM and SIGINT in this thread and all it starts later, so that
 // WaitForStopSignal finds them; ignores SIGPIPE; turns off what a debug build of Abseil checks.

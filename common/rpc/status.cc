@@ -65,8 +65,10 @@ absl::Status FromGrpc(const grpc::Status& status, std::string_view peer) {
     return {is_known ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message};
   }
   absl::Status mismatch = absl::UnavailableError(Text(
-      message, IsTlsOn() ? " (does it speak TLS, and do both sides know each other's authority?)"
-                         : " (does it speak TLS? That requires --tls-ca)"));
+      message, IsTlsOn()
+                   ? " (does it speak TLS, and do both sides know each other's authority?)"
+                   : " (does it speak TLS? That requires --tls-ca. A local cluster without TLS "
+                     "admits only its own account and root)"));
   mismatch.SetPayload(kTlsMismatch, absl::Cord("possible"));
   return mismatch;
 }

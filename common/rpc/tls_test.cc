@@ -160,7 +160,8 @@ TEST(IsLocalAddressTest, WhatOnlyThisHostReaches) {
   for (const char* address : {"127.0.0.1:1", "127.83.12.7:7200", "localhost:1", "[::1]:1"}) {
     EXPECT_TRUE(IsLocalAddress(address)) << address;
   }
-  for (const char* address : {"0.0.0.0:1", "[::]:1", "10.0.0.1:1", "writer:7200", "1270.0.0.1:1"}) {
+  for (const char* address :
+       {"0.0.0.0:1", "[::]:1", "10.0.0.1:1", "writer:7200", "1270.0.0.1:1", "127.example.com:1"}) {
     EXPECT_FALSE(IsLocalAddress(address)) << address;
   }
 }

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "common/auth/authorization.h"
 #include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -161,7 +160,7 @@ void ConsoleHandler::SendFile(const std::string& name, const std::string& host,
 
 // Always 200: a browser reports anything else as an error of the page.
 void ConsoleHandler::TellAccess(const HttpRequest& request, HttpAnswer& answer) {
-  const bool needs_login = NeedsLogin();
+  const bool needs_login = NeedsLogin() || request.is_from_stranger;
   Json told = {{"node", options_.node},
                {"needs_login", needs_login},
                {"logged_in", !needs_login},
@@ -170,7 +169,7 @@ void ConsoleHandler::TellAccess(const HttpRequest& request, HttpAnswer& answer) 
                {"may_promote", false},
                {"trouble", ""}};
   if (needs_login && !request.authorization.empty()) {
-    const auto login = auth::LogInByHeader(authenticator_, request.authorization);
+    const auto login = LogInByRequest(authenticator_, request);
     told["logged_in"] = login.ok();
     if (login.ok()) {
       told["user"] = login->user;
@@ -189,7 +188,7 @@ void ConsoleHandler::TellStatus(HttpRequest request, const std::shared_ptr<HttpA
                   Text("this node does not recognize the host name ", request.host,
                        ": use its address, or give it that name in --compute-node"));
   }
-  absl::StatusOr<auth::Login> login = auth::LogInByHeader(authenticator_, request.authorization);
+  absl::StatusOr<auth::Login> login = LogInByRequest(authenticator_, request);
   absl::Status admitted = login.status();
   if (login.ok()) admitted = auth::CheckMay(login->role, auth::Permission::kSeeStatus);
   if (!admitted.ok()) return Refuse(*answer, admitted);
@@ -205,7 +204,7 @@ void ConsoleHandler::Promote(HttpRequest request, const std::shared_ptr<HttpAnsw
     return Refuse(*answer, 403,
                   "the console is read-only while there are no users: run `sextant promote NAME`");
   }
-  absl::StatusOr<auth::Login> login = auth::LogInByHeader(authenticator_, request.authorization);
+  absl::StatusOr<auth::Login> login = LogInByRequest(authenticator_, request);
   absl::Status admitted = login.status();
   if (login.ok()) admitted = auth::CheckMay(login->role, auth::Permission::kControlCluster);
   if (!admitted.ok()) return Refuse(*answer, admitted);

@@ -18,6 +18,7 @@
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/node.h"
+#include "frontend/listeners.h"
 #include "sql/session/memory_budget.h"
 #include "sql/sqlite/version.h"
 
@@ -57,6 +58,11 @@ int Main(int argc, char** argv) {
   flags.common.log.process = "compute-node";
   flags.common.log.node = flags.node;
   absl::Status usage = CheckComputeFlags(&flags);
+  if (usage.ok()) usage = rpc::CheckListenIsClosed(flags.common);
+  if (usage.ok() && !rpc::MayBeInsecure(flags.common)) {
+    usage = frontend::CheckListenersAreClosed(flags.http_listen, flags.mysql_listen,
+                                              flags.listener_tls, flags.needs_login);
+  }
   if (usage.ok()) usage = rpc::SetUpLogging(flags.common.log);
   if (!usage.ok()) {
     std::cerr << "sextant-compute-node: " << usage.message() << "\n";

@@ -8,9 +8,10 @@ metrics-listen: 0.0.0.0:7201  # http://HOST:PORT/metrics
 # http-listen: 0.0.0.0:7202   # the console, and libSQL's and PlanetScale's clients; off by default
 # mysql-listen: 0.0.0.0:7203  # MySQL's clients; off by default
 
-# Without these and without users, whoever reaches the port may do everything (docs/guides/security.md).
+# The node needs these to listen beyond this host (docs/guides/security.md).
 # tls-cert: /etc/sextant/writer.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
+# insecure: false                     # in place of them: whoever reaches the port may read all data
 # require-login: false
 
 # The six storage nodes, two in each of three zones: NAME@ZONE=HOST:PORT.

@@ -15,11 +15,12 @@ region:
 # Routes of users, as `sextant route` writes them (docs/guides/edge.md); without it every route has all regions.
 # etcd: [10.1.0.5:2379]
 
-# Without these and without users, whoever reaches the ports may do everything (docs/guides/security.md).
+# The edge needs the first two to listen beyond this host (docs/guides/security.md).
 # tls-cert: /etc/sextant/edge-eu.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
 # frontend-tls-cert: /etc/sextant/db.example.com.pem  # for clients, from any authority
 # frontend-plaintext: [http]                          # behind a balancer that terminates TLS
+# insecure: false                                     # in place of TLS: without users, everybody may do everything
 
 # reads-from: writer          # nearest: readers answer, and may lack the commits of other connections
 # order-margin-ms: 2          # a region must be nearer by so much to go before another

@@ -7,9 +7,10 @@ data-dir: /var/lib/sextant/storage-node
 listen: 0.0.0.0:7100          # gRPC; for nodes alone
 metrics-listen: 0.0.0.0:7101  # http://HOST:PORT/metrics
 
-# Without these, whoever reaches the port may do everything (docs/guides/security.md).
+# The node needs these to listen beyond this host (docs/guides/security.md).
 # tls-cert: /etc/sextant/az1-a.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
+# insecure: false                    # in place of them: whoever reaches the port may do everything
 
 # Whom to ask for log records that are missing here: all six storage nodes, NAME=HOST:PORT. The node's own name is
 # passed over, so that the list is the same everywhere.

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "common/auth/authorization.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 
@@ -72,7 +71,7 @@ void ConsoleProxy::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answe
   }
   if (IsPageFile(request.path)) {
     request.authorization.clear();
-  } else if (const auto login = auth::LogInByHeader(&logins_, request.authorization); !login.ok()) {
+  } else if (const auto login = frontend::LogInByRequest(&logins_, request); !login.ok()) {
     return RefuseLogin(request, login.status(), *answer);
   }
   const bool is_queued = pool_.TryPost([this, request = std::move(request), answer] {

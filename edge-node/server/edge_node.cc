@@ -53,6 +53,7 @@ absl::Status EdgeNode::Start() {
   WarnOfPlaintext();
   rpc::ServerOptions options = flags_.common.server;
   options.lets_users_in = true;  // there is nothing but the health service
+  options.is_public = true;
   options.status = [this, health] {
     return StatusJson(flags_.node, &regions_, logins_, health, routes_.get(),
                       flags_.databases_file.empty() ? nullptr : &databases_);

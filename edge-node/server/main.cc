@@ -15,6 +15,7 @@
 #include "common/rpc/server_watchdog.h"
 #include "edge-node/server/edge_flags.h"
 #include "edge-node/server/edge_node.h"
+#include "frontend/listeners.h"
 #include "sql/session/memory_budget.h"
 
 namespace sextant::edge {
@@ -45,6 +46,10 @@ int Main(int argc, char** argv) {
   flags.common.log.process = "edge-node";
   flags.common.log.node = flags.node;
   absl::Status usage = CheckEdgeFlags(&flags);
+  if (usage.ok() && !rpc::MayBeInsecure(flags.common)) {
+    usage = frontend::CheckListenersAreClosed(flags.http_listen, flags.mysql_listen,
+                                              flags.listener_tls, flags.needs_login);
+  }
   if (usage.ok()) usage = rpc::SetUpLogging(flags.common.log);
   if (!usage.ok()) {
     std::cerr << "sextant-edge-node: " << usage.message() << "\n";

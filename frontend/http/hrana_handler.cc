@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "common/auth/authorization.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/hrana/errors.h"
@@ -74,12 +73,12 @@ void HranaHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answe
 
 void HranaHandler::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer,
                               bool is_cursor) {
-  absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
+  absl::StatusOr<auth::Login> login = LogInByRequest(authenticator_, request);
   if (absl::IsUnavailable(login.status())) return SendUnserved(*answer, login.status());
   if (!login.ok()) {
     const auto kept = std::make_shared<HttpRequest>(std::move(request));
     return authenticator_->ReadUsersAgain([this, kept, answer, is_cursor, login](bool has_changed) {
-      if (!has_changed || !LogInByHeader(authenticator_, kept->authorization).ok())
+      if (!has_changed || !LogInByRequest(authenticator_, *kept).ok())
         return SendLoginError(*answer, login.status());
       HandlePost(std::move(*kept), answer, is_cursor);
     });

@@ -6,11 +6,13 @@
 #include <boost/asio/write.hpp>
 #include <utility>
 
+#include "common/auth/authorization.h"
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/http/websocket_refusal.h"
 #include "frontend/offload.h"
+#include "frontend/stranger.h"
 
 namespace sextant::frontend {
 
@@ -43,6 +45,12 @@ absl::StatusOr<std::unique_ptr<Server>> StartHttpServer(const std::string& liste
   };
   return EventLoop::Start(
       listen, {"HTTP", connect, [handler = options.handler] { handler->EverySecond(); }});
+}
+
+absl::StatusOr<auth::Login> LogInByRequest(auth::Authenticator* authenticator,
+                                           const HttpRequest& request) {
+  return RequireUserOfStranger(auth::LogInByHeader(authenticator, request.authorization),
+                               request.is_from_stranger);
 }
 
 void HttpConnection::Start() {
@@ -121,7 +129,8 @@ void HttpConnection::OnBody() {
                    .host = Whole(request[http::field::host]),
                    .origin = Whole(request[http::field::origin]),
                    .is_from_web_page = request.count(http::field::origin) > 0,
-                   .is_from_console = request.count(kConsoleHeader) > 0};
+                   .is_from_console = request.count(kConsoleHeader) > 0,
+                   .is_from_stranger = is_stranger_};
   OffloadIfLarge(memory_.bytes(), [self = Self(), ours = std::move(ours)]() mutable {
     self->options_.handler->Handle(std::move(ours), self);
   });

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/auth/authenticator.h"
 #include "common/rpc/tls_context.h"
 #include "frontend/server.h"
 
@@ -25,7 +26,12 @@ struct HttpRequest {
   std::string origin;             // the header
   bool is_from_web_page = false;  // a browser sent it for a page of some web site: it has an origin
   bool is_from_console = false;   // it has the header by which the console's page asks for changes
+  bool is_from_stranger = false;  // of common/channel/peer_account.h
 };
+
+// As auth::LogInByHeader. A stranger has to be a user.
+absl::StatusOr<auth::Login> LogInByRequest(auth::Authenticator* authenticator,
+                                           const HttpRequest& request);
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 

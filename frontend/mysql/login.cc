@@ -9,6 +9,7 @@
 #include "frontend/database_user.h"
 #include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
+#include "frontend/stranger.h"
 
 namespace sextant::mysql {
 namespace {
@@ -46,11 +47,12 @@ constexpr uint8_t kUnsafeCollations[] = {1, 13, 28, 84, 87, 88, 95, 96, 248, 249
 }  // namespace
 
 LoginDialog::LoginDialog(ChooseDatabase choose, uint32_t connection_id, std::string scramble,
-                         bool has_tls)
+                         bool has_tls, bool is_stranger)
     : choose_(std::move(choose)),
       connection_id_(connection_id),
       scramble_(std::move(scramble)),
-      has_tls_(has_tls) {}
+      has_tls_(has_tls),
+      is_stranger_(is_stranger) {}
 
 std::string LoginDialog::Greeting() {
   constexpr size_t kFirstPart = 8;
@@ -181,6 +183,7 @@ LoginDialog::Step LoginDialog::Judge(std::string_view reply) {
     login = is_sha2 ? authenticator_->WithSha2Password(user_, scramble_, reply)
                     : authenticator_->WithNativePassword(user_, scramble_, reply);
   }
+  login = frontend::RequireUserOfStranger(std::move(login), is_stranger_);
   if (!login.ok()) {
     denied_ = Denied{std::string(reply), out_};
     return Refuse(absl::IsUnavailable(login.status())

@@ -23,8 +23,9 @@ class LoginDialog {
   // everybody may come in. NOT_FOUND: there is no such database.
   using ChooseDatabase = std::function<absl::StatusOr<auth::Authenticator*>(std::string_view)>;
 
-  // `scramble`: 20 random bytes, none of them 0.
-  LoginDialog(ChooseDatabase choose, uint32_t connection_id, std::string scramble, bool has_tls);
+  // `scramble`: 20 random bytes, none of them 0. `is_stranger`: see frontend/stranger.h.
+  LoginDialog(ChooseDatabase choose, uint32_t connection_id, std::string scramble, bool has_tls,
+              bool is_stranger = false);
 
   enum class Step { kReadMore, kStartTls, kDone, kRefused };
   std::string Greeting();
@@ -55,7 +56,7 @@ class LoginDialog {
   auth::Authenticator* authenticator_ = nullptr;
   const uint32_t connection_id_;
   const std::string scramble_;
-  const bool has_tls_;
+  const bool has_tls_, is_stranger_;
   PacketWriter out_;
   uint64_t capabilities_ = 0;
   std::string user_, method_;

@@ -76,7 +76,7 @@ void MysqlConnection::Start() {
   }
   login_ = std::make_unique<mysql::LoginDialog>(
       [this](std::string_view name) { return Choose(name); }, options_.sessions->NewId(),
-      NewScramble(), options_.tls != nullptr);
+      NewScramble(), options_.tls != nullptr, is_stranger_);
   Write(login_->Greeting(), [this, self = shared_from_this()](bool is_written) {
     if (!is_written) return;
     SetTimeout(options_.limits.login);

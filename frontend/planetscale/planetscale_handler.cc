@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "common/auth/authorization.h"
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
 #include "frontend/http/hrana_call.h"
@@ -87,11 +86,11 @@ void PlanetscaleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer>
         mysql::DeniedError(
             "requests from web pages are not allowed: query the database from a server"));
   }
-  absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
+  absl::StatusOr<auth::Login> login = LogInByRequest(authenticator_, request);
   if (!login.ok()) {
     const auto kept = std::make_shared<HttpRequest>(std::move(request));
     return authenticator_->ReadUsersAgain([this, kept, answer, login](bool has_changed) {
-      if (!has_changed || !LogInByHeader(authenticator_, kept->authorization).ok())
+      if (!has_changed || !LogInByRequest(authenticator_, *kept).ok())
         return SendMysqlLoginError(*answer, login.status());
       Handle(std::move(*kept), answer);
     });

@@ -283,6 +283,7 @@ int Main(int argc, char** argv) {
   flags.peers.config_file = app.ConfigFile();
   const absl::StatusOr<PeerLists> peers = ReadPeerLists(flags.peers);
   usage.Update(peers.status());
+  usage.Update(rpc::CheckListenIsClosed(flags.common));
   if (!usage.ok()) {
     std::cerr << "sextant-storage-node: " << usage.message() << "\n";
     return rpc::kExitUsage;

@@ -59,7 +59,7 @@ class Ipv6Test(unittest.TestCase):
         self.assertIn(f" {host}:", shell.stdout)
 
     def test_a_listener_at_all_addresses_takes_both_families(self) -> None:
-        self.start("0.0.0.0")
+        self.start("0.0.0.0", "--insecure")
         for host in ("[::1]", "127.0.0.1"):
             self.check_ports(host)
             self.check_client_addresses(host)

@@ -90,6 +90,9 @@ add_dependencies(binlog_test sextant_test_programs)
 # The edge of a local cluster, health checks and certificates for clients, with the mariadb shell.
 sextant_python_test(one_address USES cluster LABELS integration SCRIPT one_address_test.py)
 
+# Other hosts and other accounts, without TLS.
+sextant_python_test(strangers USES cluster LABELS integration SCRIPT strangers_test.py)
+
 # The command, a program with the client library and one with the SQLite extension exit while threads use TLS.
 add_executable(exiting_client exiting_client.cc)
 target_link_libraries(exiting_client PRIVATE sextant_options sextant_client OpenSSL::SSL)

@@ -29,7 +29,7 @@ done
 
 say "six storage nodes and a writer, from the samples"
 cd /etc/sextant
-sample=$(sed 's/^#  - /  - /' storage-node.yaml)
+sample=$(sed -e 's/^#  - /  - /' -e 's/^# insecure: false/insecure: true/' storage-node.yaml)
 for name in az1-a az1-b az2-a az2-b az3-a az3-b; do
   file=$name unit=sextant-storage-node@$name
   [[ $name == az1-a ]] && file=storage-node unit=sextant-storage-node
@@ -38,7 +38,8 @@ for name in az1-a az1-b az2-a az2-b az3-a az3-b; do
     -e "s/0\.0\.0\.0/$address/" <<<"$sample" >"$file.yaml"
   systemctl enable --now --quiet "$unit"
 done
-sed -i -e 's/^node-name:/& writer/' -e '/ - .*@az/s/^#//' -e 's/^# \(create-volume: true\)/\1/' compute-node.yaml
+sed -i -e 's/^node-name:/& writer/' -e '/ - .*@az/s/^#//' -e 's/^# \(create-volume: true\)/\1/' \
+  -e 's/^# insecure: false/insecure: true/' compute-node.yaml
 systemctl enable --now --quiet sextant-compute-node
 systemctl show -p StatusText --value sextant-compute-node
 sql "CREATE TABLE account (id INTEGER PRIMARY KEY, cents INTEGER); INSERT INTO account VALUES (7, 500)"

@@ -13,6 +13,7 @@
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/accounts.h"
 
 namespace sextant::cli {
 namespace {
@@ -32,6 +33,7 @@ absl::StatusOr<Losses> IgnoredSettings(const ClusterState& state, const Binaries
       settings.merge(of_node);
     }
     settings.erase(kLoginVariable);  // every edge reads it, though it has no flag
+    settings.erase(kInsecureVariable);
     if (settings.empty()) continue;
     ASSIGN_OR_RETURN(const std::set<std::string> known, VariablesOf(program));
     for (const auto& [name, value] : settings) {

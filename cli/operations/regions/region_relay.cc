@@ -12,6 +12,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/poll.h"
+#include "local-cluster/accounts.h"
 #include "local-cluster/latencies.h"
 #include "local-cluster/region_links.h"
 #include "local-cluster/regions.h"
@@ -52,10 +53,11 @@ absl::Status EnsureRelay(const std::string& dir) {
     return absl::OkStatus();
   }
   std::error_code error;
-  ASSIGN_OR_RETURN(latencies.relay,
-                   Launch({.command = {std::filesystem::read_symlink("/proc/self/exe", error),
-                                       "region", "relay", "--dir", dir},
-                           .log_file = dir + "/relay.log"}));
+  LaunchOptions launch{.command = {std::filesystem::read_symlink("/proc/self/exe", error), "region",
+                                   "relay", "--dir", dir},
+                       .log_file = dir + "/relay.log"};
+  SetOwnerOnly(AdmitsOnlyOwner(dir), &launch);
+  ASSIGN_OR_RETURN(latencies.relay, Launch(launch));
   run::Poll poll(kPatience, absl::Milliseconds(10));
   while (poll.Next() && StateOf(latencies.relay) == ProcessState::kRunning) {
     ASSIGN_OR_RETURN(const Latencies now, LoadLatencies(dir));
