@@ -13,7 +13,7 @@ namespace sextant::postgres {
 
 struct AttachOptions {
   std::string connection_string;
-  BackupPolicy backups;
+  PolicyFlags backups;
   // A refused server begins a new generation if the stored WAL ends here. So a flag that is left in
   // a service's command line accepts no later loss.
   std::optional<WalLsn> new_generation;

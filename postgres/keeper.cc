@@ -26,8 +26,11 @@ constexpr char kSilent[] =
 }  // namespace
 
 absl::Status Keeper::Begin() {
+  ASSIGN_OR_RETURN(const std::optional<BackupPolicy> stored, session_.store->LoadPolicy());
+  policy_ = PolicyOf(session_.options->backups, stored, catalog_);
   ForgetExpired();
   Prune();  // first, because a full volume takes no catalog
+  if (stored != policy_) RETURN_IF_ERROR(session_.store->SavePolicy(policy_));
   RETURN_IF_ERROR(session_.store->OfferRequests());
   return Store::SaveCatalog(catalog_, session_.catalog_writer);
 }
@@ -74,8 +77,7 @@ bool Keeper::WantsBackup() {
   const BaseBackup* const last = UsableBackup();
   return last == nullptr || !last->is_checked || last->id < requested_id_ ||
          last->start < durable.tablespace ||
-         IsBackupDue(session_.options->backups, last, session_.server->segment_bytes, durable.lsn,
-                     run::WallTime());
+         IsBackupDue(policy_, last, session_.server->segment_bytes, durable.lsn, run::WallTime());
 }
 
 absl::StatusOr<WalStream::Durable> Keeper::AwaitDurable(WalLsn lsn) const {
@@ -178,8 +180,7 @@ absl::Status Keeper::StoreConfiguration(const Connection& source, const CopiedBa
 }
 
 void Keeper::ForgetExpired() {
-  ForgetBefore(FirstKeptPosition(session_.options->backups, catalog_, session_.server->history,
-                                 run::WallTime()),
+  ForgetBefore(FirstKeptPosition(policy_, catalog_, session_.server->history, run::WallTime()),
                &catalog_);
 }
 

@@ -35,7 +35,8 @@ class Keeper {
   Keeper(const Session& session, ServerCatalog catalog)
       : session_(session), catalog_(std::move(catalog)) {}
 
-  // Before any WAL is stored. Deletes what the policy does not keep, and then stores the catalog.
+  // Before any WAL is stored. Deletes what the policy does not keep, and then stores the policy
+  // and the catalog.
   absl::Status Begin();
   // Until the session stops, or must stop.
   absl::Status Run();
@@ -60,6 +61,7 @@ class Keeper {
 
   const Session session_;
   ServerCatalog catalog_;
+  BackupPolicy policy_;
   std::atomic<uint64_t> requested_id_ = 0;  // a backup with at least this id is wanted
   std::unique_ptr<Connection> settings_connection_;
   std::optional<std::string> reported_;  // why commits are not protected, or wait

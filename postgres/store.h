@@ -1,6 +1,7 @@
 // Store: the record logs of one PostgreSQL server.
 //
 //   postgres/NAME/catalog   its last record is the catalog
+//   postgres/NAME/policy    its last record says when backups are taken, and how long they stay
 //   postgres/NAME/wal       the WAL of all timelines, in the order of arrival
 //   postgres/NAME/base/ID   a base backup: a tar archive, one zstd frame in each record,
 //                           and then one record for each configuration file outside the archive
@@ -41,6 +42,7 @@ class Store {
 
   // --- These fence nobody.
   absl::StatusOr<std::optional<ServerCatalog>> LoadCatalog();
+  absl::StatusOr<std::optional<BackupPolicy>> LoadPolicy();
   absl::StatusOr<Stored> Load();
   // The same, but NOT_FOUND with the names that exist if there is no catalog.
   absl::StatusOr<Stored> LoadExisting();
@@ -68,6 +70,7 @@ class Store {
   absl::StatusOr<Writer> OpenCatalog() { return logs_.Open(Log("catalog")); }
   absl::StatusOr<Writer> OpenWal() { return logs_.Open(Log("wal")); }
   absl::StatusOr<Writer> OpenBackup(uint64_t id);
+  absl::Status SavePolicy(const BackupPolicy& policy);
 
   static absl::Status SaveCatalog(const ServerCatalog& catalog, client::RecordWriter* writer);
   // For a volume without space for a catalog. The fence applies to the last stored catalog.

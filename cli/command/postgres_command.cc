@@ -34,7 +34,7 @@ namespace {
 struct PostgresFlags {
   std::string name = "main";
   std::vector<std::string> connection;  // words, so that no usage error repeats a password
-  std::string backup_wal_size, backup_every = "24h";
+  std::string backup_wal_size, backup_every;
   std::optional<uint64_t> keep_backups;
   std::string keep, new_generation;
   postgres::RestoreOptions restore;
@@ -50,19 +50,19 @@ struct PostgresCall {
   postgres::Store* store;
 };
 
-absl::StatusOr<postgres::BackupPolicy> PostgresBackupPolicy(const PostgresFlags& flags) {
-  postgres::BackupPolicy policy;
-  ASSIGN_OR_RETURN(policy.interval, ParsePeriod("--backup-every", flags.backup_every));
-  if (flags.keep_backups.has_value()) {
-    policy.keep_count = *flags.keep_backups;
-    policy.keep_period = absl::ZeroDuration();
+absl::StatusOr<postgres::PolicyFlags> PostgresBackupPolicy(const PostgresFlags& flags) {
+  postgres::PolicyFlags policy{.keep_count = flags.keep_backups};
+  if (!flags.backup_every.empty()) {
+    ASSIGN_OR_RETURN(policy.interval, ParsePeriod("--backup-every", flags.backup_every));
   }
-  if (!flags.keep.empty()) {
+  if (flags.keep == "none") {
+    policy.keep_period = absl::ZeroDuration();
+  } else if (!flags.keep.empty()) {
     ASSIGN_OR_RETURN(policy.keep_period, ParsePeriod("--keep", flags.keep));
   }
   if (flags.backup_wal_size.empty()) return policy;
   ASSIGN_OR_RETURN(policy.wal_bytes, ParseByteSize(flags.backup_wal_size));
-  if (policy.wal_bytes >= 1 << 20) return policy;
+  if (policy.wal_bytes >= uint64_t{1} << 20) return policy;
   return absl::InvalidArgumentError("--backup-wal-size must be at least 1MiB");
 }
 
@@ -215,19 +215,19 @@ void AddPostgresAttachFlags(args::Command* verb, PostgresFlags* flags) {
                    "Connection string or URI of libpq. With several hosts, it follows the primary. "
                    "The PG* variables supply the defaults.");
   verb->add_option("--backup-wal-size", flags->backup_wal_size,
-                   "Takes a base backup after so much WAL [the size of the last one, at least "
-                   "1GiB].")
+                   "Takes a base backup after so much WAL [as stored; at first the size of the "
+                   "last one, at least 1GiB].")
       ->type_name("SIZE");
-  verb->add_option("--backup-every", flags->backup_every, "Takes a base backup at least so often.")
-      ->type_name("PERIOD")
-      ->capture_default_str();
-  verb->add_option(
-          "--keep", flags->keep,
-          "Keeps the base backups and the WAL that restore any time of this period [1d, or "
-          "none with --keep-backups].")
+  verb->add_option("--backup-every", flags->backup_every,
+                   "Takes a base backup at least so often [as stored; at first 24h].")
+      ->type_name("PERIOD");
+  verb->add_option("--keep", flags->keep,
+                   "Keeps the base backups and the WAL that restore any time of this period, or "
+                   "`none` [as stored; at first 1d, or none with --keep-backups].")
       ->type_name("PERIOD");
   verb->add_option("--keep-backups", flags->keep_backups,
-                   "Keeps at least so many base backups, and the WAL since the oldest [2].")
+                   "Keeps at least so many base backups, and the WAL since the oldest [as stored; "
+                   "at first 2].")
       ->check(args::Range(1, 1000));
   verb->add_option(
           "--new-generation", flags->new_generation,

@@ -15,6 +15,7 @@ namespace {
 
 // They also cover the records of the WAL and of the base backups.
 constexpr uint64_t kFirstVersion = 1, kVersionWithGenerations = 2;
+constexpr uint64_t kPolicyVersion = 1;
 // Begins the settings of a checked backup. PostgreSQL takes it for a comment.
 constexpr std::string_view kCheckedMark = "# Stored by Sextant with checked WAL.\n";
 constexpr uint64_t kLeastWalBetweenBackups = 1 << 30;
@@ -89,6 +90,27 @@ bool ReadForksAndBackups(FieldReader* in, Generation* generation) {
     generation->backups.push_back(ReadBackup(in));
   }
   return in->is_ok() && generation->segment_bytes != 0;
+}
+
+// Oldest first.
+std::vector<const BaseBackup*> AllBackups(const ServerCatalog& catalog) {
+  std::vector<const BaseBackup*> all;
+  for (const Generation& generation : catalog.generations) {
+    for (const BaseBackup& backup : generation.backups) all.push_back(&backup);
+  }
+  return all;
+}
+
+BackupPolicy FirstPolicy(const PolicyFlags& flags, const ServerCatalog& catalog) {
+  BackupPolicy policy;
+  if (flags.keep_count.has_value()) policy.keep_period = absl::ZeroDuration();
+  const std::vector<const BaseBackup*> all = AllBackups(catalog);
+  if (all.size() <= std::max<size_t>(flags.keep_count.value_or(policy.keep_count), 1))
+    return policy;
+  // Only the oldest backup was older than the period when the newest was taken.
+  const absl::Duration day = absl::Hours(24);
+  policy.keep_period = absl::Floor(absl::AbsDuration(all.back()->time - all[1]->time), day) + day;
+  return policy;
 }
 
 }  // namespace
@@ -210,6 +232,37 @@ const BaseBackup* NewestBackupFor(const Generation& generation, const History& h
   return newest;
 }
 
+std::string EncodePolicy(const BackupPolicy& policy) {
+  std::string out;
+  PutNumbers(&out, {kPolicyVersion, policy.wal_bytes,
+                    static_cast<uint64_t>(absl::ToInt64Seconds(policy.interval)), policy.keep_count,
+                    static_cast<uint64_t>(absl::ToInt64Seconds(policy.keep_period))});
+  return out;
+}
+
+absl::StatusOr<BackupPolicy> DecodePolicy(std::string_view record) {
+  FieldReader in(record);
+  if (const uint64_t version = in.Number(); version != kPolicyVersion) {
+    return absl::UnimplementedError(Text("the server's policy for backups has the unknown format ",
+                                         version, ": use a newer release of sextant"));
+  }
+  const BackupPolicy policy{.wal_bytes = in.Number(),
+                            .interval = absl::Seconds(static_cast<int64_t>(in.Number())),
+                            .keep_count = in.Number(),
+                            .keep_period = absl::Seconds(static_cast<int64_t>(in.Number()))};
+  if (in.is_at_end()) return policy;
+  return absl::DataLossError("the server's policy for backups is damaged");
+}
+
+BackupPolicy PolicyOf(const PolicyFlags& flags, const std::optional<BackupPolicy>& stored,
+                      const ServerCatalog& catalog) {
+  const BackupPolicy before = stored.has_value() ? *stored : FirstPolicy(flags, catalog);
+  return {.wal_bytes = flags.wal_bytes.value_or(before.wal_bytes),
+          .interval = flags.interval.value_or(before.interval),
+          .keep_count = flags.keep_count.value_or(before.keep_count),
+          .keep_period = flags.keep_period.value_or(before.keep_period)};
+}
+
 bool IsBackupDue(const BackupPolicy& policy, const BaseBackup* last, uint64_t segment_bytes,
                  WalLsn lsn, absl::Time now) {
   if (last == nullptr || now - last->time >= policy.interval) return true;
@@ -224,10 +277,7 @@ uint64_t FirstKeptPosition(const BackupPolicy& policy, const ServerCatalog& cata
                            const History& history, absl::Time now) {
   const bool has_period = policy.keep_period > absl::ZeroDuration();
   const absl::Time cutoff = has_period ? now - policy.keep_period : absl::InfiniteFuture();
-  std::vector<const BaseBackup*> all;
-  for (const Generation& generation : catalog.generations) {
-    for (const BaseBackup& backup : generation.backups) all.push_back(&backup);
-  }
+  const std::vector<const BaseBackup*> all = AllBackups(catalog);
   if (all.empty()) return 0;
   size_t first = all.size() - std::clamp<size_t>(policy.keep_count, 1, all.size());
   while (first > 0 && all[first]->time > cutoff) --first;

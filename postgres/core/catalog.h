@@ -93,7 +93,23 @@ struct BackupPolicy {
   absl::Duration interval = absl::Hours(24);
   size_t keep_count = 2;
   absl::Duration keep_period = absl::Hours(24);  // zero: only the count decides
+  bool operator==(const BackupPolicy&) const = default;
 };
+std::string EncodePolicy(const BackupPolicy& policy);
+absl::StatusOr<BackupPolicy> DecodePolicy(std::string_view record);
+
+// The flags that an `attach` was given.
+struct PolicyFlags {
+  std::optional<uint64_t> wal_bytes = {};
+  std::optional<absl::Duration> interval = {};
+  std::optional<size_t> keep_count = {};
+  std::optional<absl::Duration> keep_period = {};
+};
+// What the flags omit stays as it is stored. Release 0.8.0 has stored no policy, so the backups
+// that it has kept then tell the period.
+BackupPolicy PolicyOf(const PolicyFlags& flags, const std::optional<BackupPolicy>& stored,
+                      const ServerCatalog& catalog);
+
 // `last` may be null. `lsn` is the end of the WAL.
 bool IsBackupDue(const BackupPolicy& policy, const BaseBackup* last, uint64_t segment_bytes,
                  WalLsn lsn, absl::Time now);

@@ -187,5 +187,30 @@ TEST(PostgresBackups, AreDueByWalOrAge) {
   EXPECT_TRUE(IsBackupDue(policy, &last, 100, 110, last.time + absl::Hours(1)));
 }
 
+TEST(PostgresPolicy, AnOmittedFlagKeepsWhatIsStored) {
+  const BackupPolicy stored{1 << 20, absl::Hours(48), 5, absl::Hours(720)};
+  EXPECT_EQ(DecodePolicy(EncodePolicy(stored)).value(), stored);
+  EXPECT_FALSE(DecodePolicy(EncodePolicy(stored) + "x").ok());
+  EXPECT_EQ(PolicyOf({}, stored, {}), stored);
+  EXPECT_EQ(PolicyOf({.keep_count = 3}, stored, {}).keep_period, stored.keep_period);
+  const BackupPolicy shorter = PolicyOf({.keep_period = absl::Hours(1)}, stored, {});
+  EXPECT_EQ(shorter.keep_period, absl::Hours(1));
+  EXPECT_EQ(shorter.keep_count, 5U);
+  EXPECT_EQ(PolicyOf({}, std::nullopt, {}), BackupPolicy());
+  EXPECT_EQ(PolicyOf({.keep_count = 3}, std::nullopt, {}).keep_period, absl::ZeroDuration());
+}
+
+TEST(PostgresPolicy, BackupsWithoutAStoredPolicyStay) {
+  ServerCatalog catalog;
+  for (uint64_t day = 0; day <= 30; ++day) {
+    catalog.current().backups.push_back(
+        {.timeline = 1, .wal_position = day, .time = absl::UnixEpoch() + absl::Hours(24 * day)});
+  }
+  const BackupPolicy policy = PolicyOf({}, std::nullopt, catalog);
+  EXPECT_EQ(policy.keep_period, absl::Hours(24 * 30));
+  const absl::Time now = catalog.current().backups.back().time;
+  EXPECT_EQ(FirstKeptPosition(policy, catalog, {{.timeline = 1}}, now), 0U);
+}
+
 }  // namespace
 }  // namespace sextant::postgres

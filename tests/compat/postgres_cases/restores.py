@@ -64,6 +64,16 @@ class Restores(SecureCase):
         self.assertEqual([server.timeline() for server in (first, second, never_attached, fourth, fifth)],
                          [1, 2, 3, 4, 5])
 
+    def test_an_omitted_flag_deletes_no_backup(self) -> None:
+        server, attach = self.protected("--keep-backups", 4)
+        for _ in range(3):
+            self.command("backup")
+        for options, kept in (((), [2, 3, 4, 5]), (("--keep-backups", 2), [5, 6])):
+            attach.kill()
+            attach = self.attach(server, *options).await_protection()
+            self.command("backup")
+            self.assertEqual([backup["id"] for backup in self.status()["backups"]], kept)
+
     def test_old_and_interrupted_backups_and_their_wal_are_deleted(self) -> None:
         options = ("--backup-wal-size", "2MiB", "--keep-backups", 2)
         server, attach = self.protected(*options)
@@ -86,7 +96,7 @@ class Restores(SecureCase):
         attach.await_line("4 is complete")
         self.insert(server, "d")
         logs = self.logs()
-        self.assertEqual(set(logs), {"catalog", "requests", "wal", "base/3", "base/4"})
+        self.assertEqual(set(logs), {"catalog", "policy", "requests", "wal", "base/3", "base/4"})
         self.assertGreater(logs["wal"]["start"], 0)
         refused = self.command("restore", self.sandbox.folder / "none", "--as-of", early, check=False)
         self.assertIn("no base backup leads to that time", refused.stderr)
