@@ -16,10 +16,12 @@ sextant_library(sextant_cli RPC
 
 # sextant_operations: what the commands do to a cluster.
 sextant_library(sextant_operations RPC
-  SOURCES operations/backup/archive_list.cc operations/backup/archive_setting.cc operations/backup/cluster_archive.cc
-          operations/backup/cluster_restore.cc operations/backup/dormant_settings.cc operations/backup/export_hold.cc
-          operations/backup/import_file.cc operations/backup/restore.cc operations/backup/restored_users.cc
-          operations/backup/shard_archive.cc operations/backup/storage_export.cc operations/backup/work_folder.cc
+  SOURCES operations/backup/archive_list.cc operations/backup/archive_record.cc operations/backup/archive_setting.cc
+          operations/backup/cluster_archive.cc operations/backup/cluster_restore.cc operations/backup/copy_source.cc
+          operations/backup/covered_databases.cc operations/backup/dormant_settings.cc operations/backup/export_hold.cc
+          operations/backup/full_backups.cc operations/backup/import_file.cc operations/backup/restore.cc
+          operations/backup/restore_source.cc operations/backup/restored_users.cc operations/backup/shard_archive.cc
+          operations/backup/storage_export.cc operations/backup/volume_files.cc operations/backup/work_folder.cc
           operations/cluster/cluster.cc operations/cluster/cluster_edge.cc operations/cluster/cluster_start.cc
           operations/cluster/downgrade_check.cc operations/cluster/edge_routes.cc operations/cluster/local_upgrade.cc
           operations/cluster/locked_cluster.cc operations/cluster/locked_remote.cc operations/cluster/node_control.cc
@@ -62,9 +64,9 @@ sextant_test(cli_test RPC WHOLE
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_services sextant_sql_testing)
 sextant_test(operations_test RPC WHOLE
-             SOURCES operations/backup/restored_users_test.cc operations/cluster/rolling_restart_test.cc
-                     operations/cluster/upgrade_test.cc operations/regions/region_rejoin_test.cc
-                     operations/users/user_rules_test.cc
+             SOURCES operations/backup/backup_choices_test.cc operations/backup/restored_users_test.cc
+                     operations/cluster/rolling_restart_test.cc operations/cluster/upgrade_test.cc
+                     operations/regions/region_rejoin_test.cc operations/users/user_rules_test.cc
              DEPS sextant_operations)
 sextant_command_test(log_command_test USES cluster LABELS integration
                      COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3

@@ -10,6 +10,7 @@
 #include "agent/client/catalog_archive.h"
 #include "agent/core/archiving.h"
 #include "agent/core/records.h"
+#include "backup/archive/terms.h"
 #include "backup/files/write_setting.h"
 #include "backup/store/patient_target.h"
 #include "backup/store/pinned_target.h"
@@ -106,9 +107,11 @@ absl::Status ArchiveKeeper::ArchiveNewDatabases(const FleetState& state) {
 absl::Status ArchiveKeeper::GiveSetting(const ServerReport& writer, FleetState state) {
   const backup::ArchiveSetting setting = SettingOf(state.catalog().archive());
   const VolumeId volume(writer.volume());
-  RETURN_IF_ERROR(backup::WriteSetting(
-      AtNode(writer.name(), writer.listen()), volume,
-      FindDatabase(state.catalog(), writer.database())->page_bytes(), setting));
+  const std::string address = AtNode(writer.name(), writer.listen());
+  const uint32_t page_bytes = FindDatabase(state.catalog(), writer.database())->page_bytes();
+  ASSIGN_OR_RETURN(const auto terms, backup::ReadTerms(address, volume, page_bytes));
+  RETURN_IF_ERROR(
+      backup::WriteSetting(address, volume, page_bytes, backup::NotWeakerThan(terms, setting)));
   spdlog::info("a database is added to the archive{}",
                rpc::Fields("database", writer.database(), "target", setting.to));
   // If a new `backup start` has come first, its setting was overwritten, and is now due again.

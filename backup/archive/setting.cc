@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/archive/terms.h"
 #include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -30,7 +31,7 @@ bool GetText(std::string_view* in, std::string* text) {
 }
 
 struct PageContent {
-  std::optional<ArchiveSetting> setting;
+  std::optional<ArchiveSetting> setting, terms;
   Lineage lineage;
 };
 
@@ -94,6 +95,9 @@ absl::StatusOr<PageContent> DecodePage(VolumeId volume, std::string_view page) {
   setting.is_suspended = of == ~volume.value();
   if (!volume::OwnsSetting(volume, VolumeId(of)) && !setting.is_suspended) return PageContent();
   setting.keep = absl::Seconds(static_cast<int64_t>(keep));
+  if (keep != 0) {
+    content.terms = {.keep = setting.keep, .key_file = setting.key_file, .is_suspended = true};
+  }
   if (!setting.to.empty()) content.setting = std::move(setting);
   return content;
 }
@@ -168,6 +172,10 @@ absl::StatusOr<std::optional<ArchiveSetting>> DecodeSetting(VolumeId volume,
                                                             std::string_view page) {
   ASSIGN_OR_RETURN(PageContent content, DecodePage(volume, page));
   return std::move(content.setting);
+}
+
+std::optional<ArchiveSetting> DecodeTerms(VolumeId volume, std::string_view page) {
+  return DecodePage(volume, page).value_or(PageContent()).terms;
 }
 
 Lineage DecodeLineage(VolumeId volume, std::string_view page) {

@@ -1,4 +1,5 @@
-// Makes a SQLite file independent of the Unicode collations, so that any SQLite can use it.
+// Makes a SQLite file independent of the Unicode collations, so that any SQLite can use it, and
+// puts them back for an import. The schema keeps their names in comments.
 #pragma once
 
 #include <set>
@@ -17,5 +18,10 @@ struct PlainCollations {
 // Replaces them in the schema and sorts the indexes again, in one transaction. A file without them
 // stays as it is, and so does one whose schema cannot be read.
 absl::StatusOr<PlainCollations> UsePlainCollations(const std::string& path);
+
+// Whether UsePlainCollations has replaced any. It writes nothing, also not beside the file.
+absl::StatusOr<bool> HasReplacedCollations(const std::string& path);
+// The inverse of UsePlainCollations. FAILED_PRECONDITION: keys that were added since are equal now.
+absl::Status UseOriginalCollations(const std::string& path);
 
 }  // namespace sextant::backup

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "backup/archive/terms.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -26,6 +27,13 @@ absl::StatusOr<std::optional<ArchiveSetting>> ReadSetting(const std::string& add
   return DecodeSetting(volume, page.bytes).value_or(std::nullopt);
 }
 
+absl::StatusOr<std::optional<ArchiveSetting>> ReadTerms(const std::string& address, VolumeId volume,
+                                                        uint32_t page_bytes) {
+  client::Volume log({address}, {.is_physical = true});
+  ASSIGN_OR_RETURN(const client::Page page, ReadSettingPage(&log, page_bytes));
+  return DecodeTerms(volume, page.bytes);
+}
+
 absl::Status WriteSetting(const std::string& address, VolumeId volume, uint32_t page_bytes,
                           const std::optional<ArchiveSetting>& setting) {
   constexpr int kAttempts = 5;
@@ -42,7 +50,8 @@ absl::Status WriteSetting(const std::string& address, VolumeId volume, uint32_t 
     }
     Lineage lineage = DecodeLineage(volume, before.bytes);
     lineage.place = 0;  // the operator vouches for whatever is at the path now
-    ASSIGN_OR_RETURN(std::string image, EncodeSetting(volume, setting, page_bytes, lineage));
+    const auto stored = setting ? setting : DecodeTerms(volume, before.bytes);
+    ASSIGN_OR_RETURN(std::string image, EncodeSetting(volume, stored, page_bytes, lineage));
     if (image == before.bytes) return absl::OkStatus();
     const absl::Status appended = log.Append({{.page = SettingPage(page_bytes).value(),
                                                .image = std::move(image),

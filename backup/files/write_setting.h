@@ -14,8 +14,12 @@ namespace sextant::backup {
 absl::StatusOr<std::optional<ArchiveSetting>> ReadSetting(const std::string& address,
                                                           VolumeId volume, uint32_t page_bytes);
 
+// The period and the key of its archive, also of a stopped one (backup/archive/terms.h).
+absl::StatusOr<std::optional<ArchiveSetting>> ReadTerms(const std::string& address, VolumeId volume,
+                                                        uint32_t page_bytes);
+
 // Whether and where to the volume behind a writer's address is archived from now on; nullopt: it is
-// not. The lineage on the page stays.
+// not. The lineage on the page stays, and then so do the terms.
 absl::Status WriteSetting(const std::string& address, VolumeId volume, uint32_t page_bytes,
                           const std::optional<ArchiveSetting>& setting);
 

@@ -58,7 +58,7 @@ args::Option* AddLossFlags(args::Command* verb, LossFlags* flags) {
 absl::StatusOr<std::optional<Lsn>> AcceptLoss(const GlobalOptions& options, const LossFlags& flags,
                                               LossUse use) {
   if (!flags.accepts_loss) return std::nullopt;
-  ASSIGN_OR_RETURN(const StoredVolume stored, StorageEndpoints(options));
+  ASSIGN_OR_RETURN(const StoredVolume stored, ClusterOf(options)->Storage());
   ASSIGN_OR_RETURN(const std::optional<LastResort> left, FindLastResort(stored));
   if (!left) {
     std::cerr << "note: the copies that answer have every acknowledged commit\n";

@@ -1,5 +1,4 @@
 // `sextant backup start|stop|run|list|verify|restore`: backups of a volume, and its archive.
-#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -7,28 +6,16 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/files/sqlite_check.h"
-#include "backup/full/backup.h"
-#include "backup/shards/merge.h"
-#include "backup/store/name_mark.h"
-#include "backup/store/scratch_file.h"
-#include "backup/store/secure_mark.h"
 #include "backup/store/target.h"
-#include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cli/command/shell_word.h"
 #include "cli/command/time_options.h"
 #include "cli/operations/backup/archive_list.h"
-#include "cli/operations/backup/archive_setting.h"
 #include "cli/operations/backup/cluster_archive.h"
-#include "cli/operations/backup/restore.h"
-#include "cli/operations/cluster/remote.h"
-#include "cli/operations/databases/shard_access.h"
+#include "cli/operations/backup/full_backups.h"
+#include "cli/operations/backup/restore_source.h"
 #include "common/base/format.h"
-#include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/file/atomic_file.h"
-#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {
@@ -36,17 +23,7 @@ namespace {
 using backup::Backup;
 using Json = nlohmann::ordered_json;
 
-struct BackupFlags {
-  ArchiveFlags archive;  // its target holds the full backups, too
-  std::string name;
-  std::optional<backup::RestorePoint> as_of;
-  std::string file;
-  std::string new_cluster;  // or with `into`, the folder of a running one
-  std::string into;
-  std::optional<bool> is_secure;  // of the new cluster; unset: as the original
-  bool overwrite = false;
-  int timeout_ms = 60'000;
-};
+using BackupFlags = RestoreFlags;  // They include those of the other verbs.
 
 std::string StateOf(const Backup& backup) {
   if (absl::IsNotFound(backup.manifest.status())) return "UNFINISHED: cut off, or being made";
@@ -59,8 +36,9 @@ std::string StateOf(const Backup& backup) {
          (warning.empty() ? "" : ", " + backup::IntegrityWarning(warning));
 }
 
-Json BackupJson(const Backup& backup) {
-  Json json = {{"name", backup.name},
+Json BackupJson(const PlacedBackup& placed) {
+  const Backup& backup = placed.backup;
+  Json json = {{"name", placed.name()},
                {"path", backup.path},
                {"proved", backup.is_verified()},
                {"state", StateOf(backup)}};
@@ -73,17 +51,19 @@ Json BackupJson(const Backup& backup) {
   return json;
 }
 
-Json BackupsJson(const std::vector<Backup>& backups) {
+Json BackupsJson(const std::vector<PlacedBackup>& backups) {
   Json list = Json::array();
-  for (const Backup& backup : backups) list.push_back(BackupJson(backup));
+  for (const PlacedBackup& backup : backups) list.push_back(BackupJson(backup));
   return list;
 }
 
-void PrintBackups(const GlobalOptions& options, const std::vector<Backup>& backups) {
+void PrintBackups(const GlobalOptions& options, const std::vector<PlacedBackup>& backups) {
   if (options.json()) return PrintJson(Json({{"backups", BackupsJson(backups)}}));
-  for (const Backup& backup : backups) {
-    std::cout << backup.name;
+  for (const PlacedBackup& placed : backups) {
+    const Backup& backup = placed.backup;
+    std::cout << placed.name();
     if (backup.is_whole()) {
+      if (!placed.subfolder.empty()) std::cout << "  volume " << backup.manifest->volume;
       std::cout << "  LSN " << backup.manifest->database.lsn << "  "
                 << SizeText(backup.manifest->database.bytes()) << " in "
                 << SizeText(backup.manifest->StoredBytes());
@@ -92,69 +72,57 @@ void PrintBackups(const GlobalOptions& options, const std::vector<Backup>& backu
   }
 }
 
-// DATA_LOSS: the backup cannot be restored.
-absl::Status VerifyAndPrint(const GlobalOptions& options, Backup backup) {
-  {
-    ProgressMeter meter(0);
-    RETURN_IF_ERROR(backup::VerifyBackup(&backup, meter.ForBytes()));
-  }
-  PrintBackups(options, {backup});
-  return backup.is_verified()
-             ? absl::OkStatus()
-             : absl::DataLossError(Text("the backup cannot be restored: ", backup.proof->fault));
-}
-
-// A restore takes the newest backup of its target, which must not be that of another database.
-absl::Status CheckOwnTarget(const std::shared_ptr<backup::ObjectStore>& store, VolumeId own) {
-  // Taking the backup reports a target that cannot be used.
-  for (const Backup& backup : backup::ListBackups(store).value_or(std::vector<Backup>())) {
-    if (!backup.is_whole()) continue;
-    if (SelectsVolume(own, ParseVolumeId(backup.manifest->volume).value_or(VolumeId()))) continue;
-    return absl::FailedPreconditionError(
-        Text(store->PathOf(""), " has backups of another database (volume ",
-             backup.manifest->volume, "): give each database a folder or prefix of its own"));
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<Backup> BackUpShards(ShardedDatabase* database,
-                                    const std::shared_ptr<backup::ObjectStore>& store) {
-  const VolumeId volume = database->map().shards[0].volume;
-  RETURN_IF_ERROR(CheckOwnTarget(store, volume));
-  const std::string name = FormatVolumeId(volume);
-  const std::filesystem::path path = store->ScratchPath(name + ".merged.db");
-  RETURN_IF_ERROR(file::MakePrivateDirectory(path.parent_path()));
-  ASSIGN_OR_RETURN(const file::AtomicFile scratch, backup::CreateScratchFile(path));
-  ProgressMeter meter(0);
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase merged,
-                   database->Export(scratch, meter.ForBytes()));
-  return backup::TakeBackupOf(backup::PagesOfMerged(scratch, merged), name, store,
-                              meter.ForBytes());
+absl::Status PrintVerified(const GlobalOptions& options,
+                           const absl::StatusOr<VerifiedBackups>& done) {
+  RETURN_IF_ERROR(done.status());
+  if (!done->backups.empty()) PrintBackups(options, done->backups);
+  return done->failure;
 }
 
 absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
-  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
-  ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> sharded, OpenIfSharded(options));
-  if (sharded != nullptr) {
-    ASSIGN_OR_RETURN(Backup merged, BackUpShards(sharded.get(), store));
-    return VerifyAndPrint(options, std::move(merged));
-  }
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
-  RETURN_IF_ERROR(CheckOwnTarget(store, VolumeId(writer.status.volume())));
-  const std::string volume = FormatVolumeId(VolumeId(writer.status.volume()));
-  absl::StatusOr<Backup> taken = [&] {
-    ProgressMeter meter(0);
-    return backup::TakeBackup(writer.address, volume, store, meter.ForBytes());
-  }();
-  RETURN_IF_ERROR(taken.status());
-  return VerifyAndPrint(options, *std::move(taken));
+  const absl::Status done = PrintVerified(options, BackUpDatabases(options, flags.archive.target));
+  return WithHint(done,
+                  absl::IsUnavailable(done)
+                      ? Text(kSeeClusterStatus, ". Only `sextant volume export` has --accept-loss")
+                      : "");
+}
+
+absl::Status StartBackup(const GlobalOptions& options, const BackupFlags& flags) {
+  ASSIGN_OR_RETURN(const StartedArchive started, StartClusterArchive(options, flags.archive));
+  const backup::ArchiveSetting& setting = started.setting;
+  Json json = {{"archive", setting.to},
+               {"restorable", started.is_restorable},
+               {"keep_seconds", absl::ToInt64Seconds(setting.keep)},
+               {"encrypted", !setting.key_file.empty()}};
+  if (!started.databases.empty()) json["databases"] = started.databases;
+  const std::string text =
+      started.has_catalog || started.databases.size() > 1
+          ? Text("the cluster is archived to ", setting.to, ": ",
+                 started.has_catalog ? "its catalog, " : "", absl::StrJoin(started.databases, ", "),
+                 ", and later databases\n")
+          : Text(
+                started.shards == 1 ? "the volume is" : Text("all ", started.shards, " shards are"),
+                " archived to ", setting.to, "\n");
+  return PrintResult(options, json, Text(text, started.is_restorable ? "" : kSnapshotIsIncomplete));
+}
+
+absl::Status StopBackup(const GlobalOptions& options, const BackupFlags& /*flags*/) {
+  ASSIGN_OR_RETURN(const StoppedArchive stopped, StopClusterArchive(options));
+  const char* const what = stopped.is_of_cluster ? "the cluster"
+                           : stopped.shards == 1 ? "the volume"
+                                                 : "the database";
+  return PrintResult(
+      options, {{"stopped", stopped.to}, {"lsn", stopped.lsn}, {"complete", stopped.is_complete}},
+      stopped.to.empty()
+          ? Text(what, " was not archived\n")
+          : Text(what, " is no longer archived; the data in ", stopped.to, " is kept\n"));
 }
 
 // The operator may have named the parent of the folder that holds the archive.
 absl::Status ExplainEmptyTarget(const std::string& target, backup::ObjectStore* store) {
   std::vector<std::string> below;
   for (const std::string& folder : store->ListFolders().value_or(std::set<std::string>())) {
-    const std::string path = Text(target, target.ends_with('/') ? "" : "/", folder);
+    const std::string path = SubfolderOf(target, folder);
     const auto inner = backup::OpenTarget(path);
     if (!inner.ok()) continue;
     if (!backup::ListVolumes(inner->get()).value_or(std::vector<VolumeId>()).empty() ||
@@ -178,7 +146,8 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
     ASSIGN_OR_RETURN(inventories.emplace_back(), backup::TakeInventory(*archive));
   }
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
-  ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(store));
+  ASSIGN_OR_RETURN(const std::vector<PlacedBackup> backups,
+                   ListPlacedBackups(flags.archive.target));
   ASSIGN_OR_RETURN(const Json clusters, ArchivedClustersJson(store, flags.archive.key_file));
   if (archives.empty() && backups.empty() && clusters.empty() && flags.archive.volume.empty()) {
     RETURN_IF_ERROR(ExplainEmptyTarget(flags.archive.target, store.get()));
@@ -199,131 +168,16 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
     PrintBackups(options, backups);
   }
   for (const backup::Inventory& inventory : inventories) WarnOfArchive(inventory);
-  if (backups.empty() || backups.back().is_verified()) return absl::OkStatus();
-  std::cerr << "warning: the newest backup is not verified: do not rely on it\n";
+  for (size_t i = 0; i < backups.size(); ++i) {
+    if (!IsNewestOfFolder(backups, i) || backups[i].backup.is_verified()) continue;
+    std::cerr << "warning: the newest backup is not verified: do not rely on " << backups[i].name()
+              << "\n";
+  }
   return absl::OkStatus();
 }
 
 absl::Status VerifyOne(const GlobalOptions& options, const BackupFlags& flags) {
-  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
-  std::string name = flags.name;
-  if (name.empty()) {
-    ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(store));
-    if (backups.empty())
-      return absl::NotFoundError(Text("there is no backup in ", flags.archive.target));
-    name = backups.back().name;
-  }
-  ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, name));
-  RETURN_IF_ERROR(backup.manifest.status());
-  return VerifyAndPrint(options, std::move(backup));
-}
-
-// A database that is to be restored, and what it is called.
-struct Source {
-  std::string name;
-  WriteDatabase write;
-  std::optional<bool> was_secure;  // its cluster; unset: not recorded
-  std::string database = {};       // A full backup does not record it.
-  int64_t time_us = 0;             // as TimeReached
-};
-
-Source SourceOf(const Backup& backup) {
-  return {backup.name,
-          [backup](file::AtomicFile* file) -> absl::StatusOr<WrittenDatabase> {
-            ProgressMeter meter(0);
-            RETURN_IF_ERROR(
-                backup::ReadBackup(backup, meter.ForBytes(),
-                                   [file](std::string_view pages) { return file->Append(pages); }));
-            if (backup.proof) WarnOfDatabase(backup.proof->warning);
-            return WrittenDatabase{.first = backup.manifest->database};
-          },
-          backup.manifest->is_secure};
-}
-
-Source SourceOf(const backup::ArchivedShards& archives, const backup::RestorePoint& moment) {
-  const std::string volume = "volume " + FormatVolumeId(archives.first->volume());
-  std::string database = backup::DatabaseNameOf(*archives.first);
-  if (database.empty()) database = volume;
-  const ArchiveEnd end = moment.is_now() ? EndOfArchive(archives) : ArchiveEnd();
-  WarnOfEarlyEnd(database, end);
-  return {"the archive of " + volume,
-          [archives, moment](file::AtomicFile* file) {
-            return WriteFromArchive(archives, moment, *file);
-          },
-          backup::WasSecure(*archives.first), database, TimeReached(end, moment)};
-}
-
-// An archive that was stopped can be older than a backup beside it.
-void WarnOfNewerBackup(const std::shared_ptr<backup::ObjectStore>& store,
-                       const backup::Archive& archive) {
-  const absl::StatusOr<Backup> newest = backup::FindBackup(store, "");
-  const std::vector<backup::Window> windows = backup::Windows(archive.catalog());
-  if (!newest.ok() || !newest->is_whole() || windows.empty()) return;
-  if (newest->manifest->volume != FormatVolumeId(archive.volume())) return;
-  if (newest->manifest->database.lsn <= windows.back().last) return;
-  std::cerr << "warning: a backup in the folder goes further than the archive: `--backup "
-            << newest->name << "` restores it\n";
-}
-
-// An archive in the target comes first: it has every moment.
-absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
-  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
-  if (flags.name.empty()) {
-    ASSIGN_OR_RETURN(const backup::ArchivedShards archives, OpenDatabaseArchive(flags.archive));
-    if (archives.first != nullptr) {
-      if (!flags.as_of) WarnOfNewerBackup(store, *archives.first);
-      return SourceOf(archives, flags.as_of.value_or(backup::RestorePoint()));
-    }
-  }
-  if (flags.as_of || !flags.archive.timeline.empty()) {
-    return absl::NotFoundError(Text("there is no archive in ", flags.archive.target,
-                                    flags.archive.volume.empty() ? "" : " of that volume",
-                                    ": run `sextant backup start` to create one"));
-  }
-  const absl::StatusOr<Backup> found = backup::FindBackup(store, flags.name);
-  if (absl::IsNotFound(found.status()) && flags.name.empty() && !flags.archive.volume.empty()) {
-    return absl::NotFoundError(Text("there is no archive of the volume ", flags.archive.volume,
-                                    ": `sextant backup list --from ",
-                                    ShellWord(flags.archive.target),
-                                    "` shows the id of each database"));
-  }
-  RETURN_IF_ERROR(found.status());
-  const Backup& backup = *found;
-  RETURN_IF_ERROR(backup.manifest.status());
-  if (!flags.archive.volume.empty() && flags.archive.volume != backup.manifest->volume) {
-    return absl::NotFoundError(Text("the backup ", backup.name, " is of volume ",
-                                    backup.manifest->volume, ": correct --volume or --from"));
-  }
-  return SourceOf(backup);
-}
-
-absl::StatusOr<WrittenDatabase> RestoreFile(const Source& source, const BackupFlags& flags) {
-  ASSIGN_OR_RETURN(file::AtomicFile file,
-                   file::AtomicFile::Create(flags.file, flags.overwrite ? file::Existing::kReplace
-                                                                        : file::Existing::kKeep));
-  ASSIGN_OR_RETURN(WrittenDatabase database, source.write(&file));
-  RETURN_IF_ERROR(MergeWrittenShards(file, &database));
-  RETURN_IF_ERROR(file.Commit());
-  return database;
-}
-
-absl::StatusOr<WrittenDatabase> RestoreSource(const Source& source, GlobalOptions options,
-                                              const BackupFlags& flags) {
-  if (!flags.file.empty()) return RestoreFile(source, flags);
-  const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
-  if (flags.into.empty()) {
-    const auto is_secure = flags.is_secure.has_value() ? flags.is_secure : source.was_secure;
-    return RestoreCluster({flags.new_cluster, is_secure, timeout}, source.write);
-  }
-  // Without --into this flag names a new folder, so it has no variable.
-  const char* const usual = std::getenv("SEXTANT_DIR");
-  if (usual != nullptr && *usual != '\0') options.dir = usual;
-  if (!flags.new_cluster.empty()) options.dir = flags.new_cluster;
-  RETURN_IF_ERROR(FindRemoteCluster(&options));
-  ASSIGN_OR_RETURN(WrittenDatabase written,
-                   RestoreInto(options, flags.into, timeout, source.write));
-  AwaitArchiveOfNew(options, flags.into);
-  return written;
+  return PrintVerified(options, VerifyBackups(flags.archive.target, flags.name));
 }
 
 absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
@@ -331,8 +185,8 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
     return absl::InvalidArgumentError(
         "specify a destination: --to FILE.db, --into DATABASE, or --dir DIR for a new cluster");
   }
-  ASSIGN_OR_RETURN(const Source source, ChooseSource(flags));
-  ASSIGN_OR_RETURN(const WrittenDatabase written, RestoreSource(source, options, flags));
+  ASSIGN_OR_RETURN(const RestoredSource source, RestoreFromTarget(options, flags));
+  const WrittenDatabase& written = source.written;
   const auto [kind, to] = !flags.file.empty()  ? std::pair("", flags.file)
                           : flags.into.empty() ? std::pair("the new cluster in ", flags.new_cluster)
                                                : std::pair("the database ", flags.into);
@@ -383,30 +237,33 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
         ->type_name("ID");
   };
 
-  args::Command* start = add("start",
-                             "Archives every commit from now on. Under agents and without "
-                             "--database, it covers the whole cluster.",
-                             "--to", [](const auto& options, const auto& given) {
-                               return StartClusterArchive(options, given.archive);
-                             });
+  args::Command* start =
+      add("start", "Archives every commit from now on, of all databases unless one is named.",
+          "--to", StartBackup);
   AddGlobalOptions(start, &cli->options, Target::kDatabase);
-  start->add_option("--keep", flags->archive.keep, "Retention period of the archive: 7d, 36h, 90m.")
-      ->type_name("TIME")
-      ->capture_default_str();
+  start
+      ->add_option("--keep", flags->archive.keep,
+                   "Retention period of the archive: 7d, 36h, 90m [as before; at first 7d].")
+      ->type_name("TIME");
+  start->add_flag("--yes", flags->archive.may_shorten,
+                  "Confirms a --keep that is shorter than before, and so deletes restore points.");
   add_key(start,
           "Encrypts the archive with this key file, which must exist at this path on every compute "
-          "node.");
+          "node [as before].");
+  start->add_flag("--no-key", flags->archive.has_no_key, "Ends the encryption of the archive.")
+      ->excludes(start->get_option("--key-file"));
   start->add_flag("--take-over", flags->archive.take_over,
                   "Continues the archive of the cluster that this one was copied from. That "
                   "cluster must never run again.");
   args::Command* stop =
       add("stop", "Archives the last commits and stops archiving; the archived data is kept.", "",
-          [](const auto& options, const auto&) { return StopClusterArchive(options); });
+          StopBackup);
   AddGlobalOptions(stop, &cli->options, Target::kDatabase);
 
-  args::Command* run =
-      add("run", "Backs up the current state, and verifies the backup with a test restore.", "--to",
-          RunBackup);
+  args::Command* run = add(
+      "run",
+      "Backs up all databases unless one is named, and verifies each backup with a test restore.",
+      "--to", RunBackup);
   AddGlobalOptions(run, &cli->options, Target::kDatabase);
   args::Command* list =
       add("list", "Lists archives and backups, and whether they are verified.", "--from", ListAll);
@@ -417,13 +274,13 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
        {std::pair("verify", "Verifies a backup with a test restore, and records the result."),
         std::pair("prove", "The earlier name of `verify`.")}) {
     args::Command* const verify = add(name, help, "--from", VerifyOne);
-    add_name(verify, "Backup to verify [the newest].");
+    add_name(verify, "Backup to verify [the newest of each database].");
     AddOutputOption(verify, &cli->options);
   }
   args::Command* restore =
       add("restore", "Restores an archive or a backup to a file, a database or a new cluster.",
           "--from", Restore);
-  add_name(restore, "A backup, as `list` names it [the archive; else the newest verified backup].");
+  add_name(restore, "A backup, as `list` names it [the newest state in the target].");
   AddAsOf(restore, "Restores the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   add_key(restore, "Key of an encrypted archive.");

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -50,21 +51,38 @@ absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOp
   return answers;
 }
 
-absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
-                   AskAllComputeNodes(options, rpc::IsOpen));
-  ComputeNodeAnswer& chosen = answers[admin::FindWriter(answers)];
+absl::StatusOr<WriterAnswer> WriterAmong(const std::vector<ComputeNodeAnswer>& answers) {
+  const ComputeNodeAnswer& chosen = answers[admin::FindWriter(answers)];
   RETURN_IF_ERROR(chosen.status.status());
   if (!rpc::IsOpen(*chosen.status)) RETURN_IF_ERROR(admin::FirstRefusal(answers));
-  return WriterAnswer{std::move(chosen.address), *std::move(chosen.status)};
+  return WriterAnswer{chosen.address, *chosen.status};
+}
+
+absl::Status CheckHasVolume(const WriterAnswer& node) {
+  if (!IsBinlogRole(rpc::RoleOf(node.status))) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      Text(node.address, " has no volume: it is a ", node.status.role()));
+}
+
+absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers,
+                   AskAllComputeNodes(options, rpc::IsOpen));
+  return WriterAmong(answers);
 }
 
 absl::StatusOr<WriterAnswer> AskWriterOfVolume(const GlobalOptions& options) {
   RETURN_IF_ERROR(CheckMode(options, "log"));
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriter(options));
-  if (!IsBinlogRole(rpc::RoleOf(writer.status))) return writer;
-  return absl::FailedPreconditionError(
-      Text(writer.address, " has no volume: it is a ", writer.status.role()));
+  RETURN_IF_ERROR(CheckHasVolume(writer));
+  return writer;
+}
+
+absl::StatusOr<WriterAnswer> AwaitOpenWriter(const GlobalOptions& options) {
+  for (run::Poll poll(absl::Seconds(20), absl::Milliseconds(100)); poll.Next();) {
+    ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(options));
+    if (rpc::IsOpen(writer.status)) return writer;
+  }
+  return absl::UnavailableError(Text("no writer has opened the volume: ", kSeeClusterStatus));
 }
 
 absl::StatusOr<std::string> AddressOfNode(const GlobalOptions& options, const std::string& name) {

@@ -29,6 +29,12 @@ struct WriterAnswer {
 absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options);
 // Likewise, of a volume. FAILED_PRECONDITION: the cluster has none, for it replicates by binlog.
 absl::StatusOr<WriterAnswer> AskWriterOfVolume(const GlobalOptions& options);
+// The steps of these two after the nodes have answered.
+absl::StatusOr<WriterAnswer> WriterAmong(const std::vector<ComputeNodeAnswer>& answers);
+absl::Status CheckHasVolume(const WriterAnswer& node);
+// For who relies on the answer's LSN, epoch or volume, which only an open node knows. It waits out
+// a failover.
+absl::StatusOr<WriterAnswer> AwaitOpenWriter(const GlobalOptions& options);
 
 // An address that names this compute node. INVALID_ARGUMENT: there is none of that name.
 absl::StatusOr<std::string> AddressOfNode(const GlobalOptions& options, const std::string& name);

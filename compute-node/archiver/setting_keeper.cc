@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "backup/archive/terms.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/await.h"
@@ -92,7 +93,8 @@ absl::StatusOr<std::string> SettingKeeper::Updated(const page::PageImage& page) 
   setting_ = std::move(setting);
   // The writer leaves the page of a volume alone that was never archived.
   if (!setting_ && lineage_.timelines.empty()) return page.bytes;
-  return EncodeSetting(volume_.volume(), setting_, volume_.geometry().page_bytes, lineage_);
+  const auto stored = setting_ ? setting_ : DecodeTerms(volume_.volume(), page.bytes);
+  return EncodeSetting(volume_.volume(), stored, volume_.geometry().page_bytes, lineage_);
 }
 
 absl::Status SettingKeeper::Record(uint64_t place) {

@@ -24,7 +24,7 @@ bool HoldsArchive(const ArchiveCatalog& all) {
   return !all.histories.empty() || std::ranges::any_of(all.snapshots, &Snapshot::is_whole);
 }
 
-// `backup start` sets every option, so the command repeats them.
+// The command repeats the terms, so that the operator sees them.
 std::string TakeOverCommand(const ArchiveSetting& setting) {
   return Text("`sextant backup start --to ", setting.to, " --keep ",
               absl::FormatDuration(setting.keep), setting.key_file.empty() ? "" : " --key-file ",

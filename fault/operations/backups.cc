@@ -60,8 +60,7 @@ Words Backups::WithKey(Words arguments) const {
 
 // The checks expect no other database in the target.
 Words Backups::OfMain(Words arguments) const {
-  arguments.insert(arguments.end(), {"--dir", deployment_->primary()});
-  if (deployment_->plan().has_agents()) arguments.insert(arguments.end(), {"--database", "main"});
+  arguments.insert(arguments.end(), {"--dir", deployment_->primary(), "--database", "main"});
   return arguments;
 }
 
@@ -133,8 +132,7 @@ absl::Status Backups::DamageTarget(Prng* prng) {
 absl::Status Backups::BackUp(const std::string& region) {
   CommandLine& sextant = deployment_->sextant();
   const Nanos before = MonotonicNow();
-  RETURN_IF_ERROR(
-      sextant.Run({"backup", "run", "--to", "backups", "--dir", deployment_->primary()}));
+  RETURN_IF_ERROR(sextant.Run(OfMain({"backup", "run", "--to", "backups"})));
   RETURN_IF_ERROR(
       Restore({"--from", "backups"}, {.name = "a backup", .complete_at = before}).status());
   const std::string file = copies_->NewFile();

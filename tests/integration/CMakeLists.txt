@@ -202,6 +202,7 @@ sextant_python_test(upgrades.TooOld USES cluster LABELS integration SCRIPT upgra
 foreach(name IN ITEMS Refusals UnderAgents LostDisk DeadMachine)
   sextant_python_test(upgrades.${name} LONG USES load LABELS integration SCRIPT upgrades_test.py ${name})
 endforeach()
+sextant_python_test(backup_defaults LONG USES cluster LABELS integration SCRIPT backup_defaults_test.py)
 sextant_python_test(special_data LONG USES load LABELS integration SCRIPT special_data_test.py)
 sextant_python_test(flags LONG USES cluster LABELS integration SCRIPT flags_test.py)
 sextant_python_test(repair_units LONG USES load LABELS integration SCRIPT repair_units_test.py -v)

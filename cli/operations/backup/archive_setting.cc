@@ -2,17 +2,14 @@
 #include "cli/operations/backup/archive_setting.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <iostream>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <random>
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "agent/client/catalog_archive.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/write_setting.h"
 #include "backup/store/name_mark.h"
@@ -37,6 +34,7 @@ namespace {
 using backup::Archive;
 using backup::ArchiveSetting;
 
+constexpr absl::Duration kFirstArchivePeriod = absl::Hours(7 * 24);
 // For the writer to notice the setting, and to reach the target.
 constexpr absl::Duration kWriterTimeout = absl::Seconds(20);
 // Trouble can pass, for example when deleting makes room.
@@ -190,11 +188,32 @@ absl::StatusOr<StoppedArchive> StopOnVolume(const GlobalOptions& options, const 
   return StoppedArchive{setting ? setting->to : "", last.lsn(), setting && is_complete};
 }
 
-// Under agents these commands usually cover the cluster, and the variable is easily forgotten.
-void WarnOfDatabaseVariable(const GlobalOptions& options) {
-  if (options.remote == nullptr || std::getenv("SEXTANT_DATABASE") == nullptr) return;
-  std::cerr << "warning: this concerns one database only. For the whole cluster, unset "
-               "SEXTANT_DATABASE\n";
+absl::StatusOr<std::string> ChooseArchiveKey(const ArchiveFlags& flags,
+                                             const std::vector<ArchiveSetting>& stored) {
+  if (!flags.key_file.empty()) return WholePath(flags.key_file);
+  std::string key_file;
+  for (const ArchiveSetting& terms : stored) {
+    if (flags.has_no_key || terms.key_file.empty()) continue;
+    if (!key_file.empty() && key_file != terms.key_file) {
+      return absl::InvalidArgumentError(Text("the databases are archived with different keys, ",
+                                             key_file, " and ", terms.key_file,
+                                             ": choose one with --key-file, or name a database"));
+    }
+    key_file = terms.key_file;
+  }
+  return key_file;
+}
+
+absl::StatusOr<absl::Duration> ChooseArchivePeriod(const ArchiveFlags& flags,
+                                                   const std::vector<ArchiveSetting>& stored) {
+  absl::Duration longest;
+  for (const ArchiveSetting& terms : stored) longest = std::max(longest, terms.keep);
+  if (flags.keep.empty()) return stored.empty() ? kFirstArchivePeriod : longest;
+  ASSIGN_OR_RETURN(const absl::Duration keep, ParsePeriod("--keep", flags.keep));
+  if (keep >= longest || flags.may_shorten) return keep;
+  return absl::InvalidArgumentError(
+      Text("the archive keeps ", absl::FormatDuration(longest), ", so --keep ", flags.keep,
+           " deletes the older restore points: confirm with --yes, or omit --keep"));
 }
 
 }  // namespace
@@ -205,7 +224,7 @@ absl::StatusOr<bool> AwaitRestorable(const std::vector<GlobalOptions>& shards,
   for (int round = 0; round < (shards.size() == 1 ? 1 : 2); ++round) {
     std::vector<uint64_t> vdls;
     for (const GlobalOptions& shard : shards) {
-      ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(shard));
+      ASSIGN_OR_RETURN(const WriterAnswer writer, AwaitOpenWriter(shard));
       vdls.push_back(writer.status.vdl());
     }
     const run::Deadline deadline = absl::Now() + kWriterTimeout;
@@ -220,12 +239,24 @@ absl::StatusOr<bool> AwaitRestorable(const std::vector<GlobalOptions>& shards,
   return true;
 }
 
-absl::StatusOr<ArchiveSetting> NewArchiveSetting(const ArchiveFlags& flags) {
+absl::StatusOr<std::optional<ArchiveSetting>> StoredArchiveTerms(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<GlobalOptions> shards, OptionsOfShards(options));
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(shards[0]));
+  // A branch can have an archive only after its copy.
+  if (writer.status.has_branch() && writer.status.branch().state() != v1::BranchProgress::COPIED) {
+    return std::optional<ArchiveSetting>();
+  }
+  return backup::ReadTerms(writer.address, VolumeId(writer.status.volume()),
+                           writer.status.page_bytes());
+}
+
+absl::StatusOr<ArchiveSetting> NewArchiveSetting(const ArchiveFlags& flags,
+                                                 const std::vector<ArchiveSetting>& stored) {
   RETURN_IF_ERROR(backup::CheckTarget(flags.target));
   ArchiveSetting setting;
   setting.to = backup::IsS3(flags.target) ? flags.target : WholePath(flags.target);
-  if (!flags.key_file.empty()) setting.key_file = WholePath(flags.key_file);
-  ASSIGN_OR_RETURN(setting.keep, ParsePeriod("--keep", flags.keep));
+  ASSIGN_OR_RETURN(setting.key_file, ChooseArchiveKey(flags, stored));
+  ASSIGN_OR_RETURN(setting.keep, ChooseArchivePeriod(flags, stored));
   std::random_device entropy;
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   return setting;
@@ -241,17 +272,6 @@ absl::StatusOr<std::vector<GlobalOptions>> SetArchive(const GlobalOptions& optio
   ASSIGN_OR_RETURN(shards, OptionsOfShards(options));
   RETURN_IF_ERROR(ExtendArchive(shards, takes_over));
   return shards;
-}
-
-absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
-  WarnOfDatabaseVariable(options);
-  ASSIGN_OR_RETURN(const ArchiveSetting setting, NewArchiveSetting(flags));
-  ASSIGN_OR_RETURN(const auto shards, SetArchive(options, setting, flags.take_over));
-  ASSIGN_OR_RETURN(const bool is_restorable, AwaitRestorable(shards, setting));
-  return PrintResult(
-      options, {{"archive", setting.to}, {"restorable", is_restorable}},
-      Text(shards.size() == 1 ? "the volume is" : Text("all ", shards.size(), " shards are"),
-           " archived to ", setting.to, "\n", is_restorable ? "" : kSnapshotIsIncomplete));
 }
 
 absl::StatusOr<StoppedArchive> UnsetArchive(const GlobalOptions& options, const std::string& name,
@@ -274,17 +294,6 @@ void FinishArchive(const absl::StatusOr<GlobalOptions>& options, const std::stri
   if (known.ok()) return;
   std::cerr << "warning: if " << name << " has an archive, that may lack the last commits ("
             << View(known.message()) << ")\n";
-}
-
-absl::Status StopArchive(const GlobalOptions& options) {
-  WarnOfDatabaseVariable(options);
-  ASSIGN_OR_RETURN(const StoppedArchive stopped, UnsetArchive(options, "the archive"));
-  const char* const what = stopped.shards == 1 ? "the volume" : "the database";
-  return PrintResult(
-      options, {{"stopped", stopped.to}, {"lsn", stopped.lsn}, {"complete", stopped.is_complete}},
-      stopped.to.empty()
-          ? Text(what, " was not archived\n")
-          : Text(what, " is no longer archived; the data in ", stopped.to, " is kept\n"));
 }
 
 absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const ArchiveFlags& flags) {
@@ -336,12 +345,7 @@ absl::StatusOr<backup::ArchivedShards> OpenDatabaseArchive(const ArchiveFlags& f
   ASSIGN_OR_RETURN(auto databases, OpenDatabaseArchives(flags));
   if (databases.empty()) return backup::ArchivedShards();
   const auto is_named = [](const auto& each) { return IsNamedVolume(each.first); };
-  if (databases.size() > 1 && !std::ranges::all_of(databases, is_named)) {
-    // Up to release 0.4.0, the command that now archives a cluster archived only main.
-    ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.target));
-    ASSIGN_OR_RETURN(const auto clusters, fleet::ListArchivedClusters(store.get()));
-    if (clusters.size() == 1) std::erase_if(databases, is_named);
-  }
+  if (!std::ranges::all_of(databases, is_named)) std::erase_if(databases, is_named);
   if (databases.size() > 1) {
     std::string choices;
     for (const auto& [volume, database] : databases) {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,21 +19,26 @@ namespace sextant::cli {
 struct ArchiveFlags {
   std::string target;
   std::string key_file;
-  std::string keep = "7d";
+  std::string keep;
   std::string volume;    // 16 hex digits; empty: the only one there
   std::string timeline;  // 16 hex digits; empty: the current one
   bool take_over = false;
+  bool has_no_key = false;
+  bool may_shorten = false;
 };
 
 inline constexpr char kSnapshotIsIncomplete[] =
     "the present state cannot be restored until its snapshot is complete: `sextant cluster status` "
     "shows its progress\n";
 
-// The commands for one database.
-absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags);
-absl::Status StopArchive(const GlobalOptions& options);
-
-absl::StatusOr<backup::ArchiveSetting> NewArchiveSetting(const ArchiveFlags& flags);
+// The period and the key of the database's archive, also of a stopped one. nullopt: it has had
+// none.
+absl::StatusOr<std::optional<backup::ArchiveSetting>> StoredArchiveTerms(
+    const GlobalOptions& options);
+// What the flags omit is as strong as in any of `stored`. INVALID_ARGUMENT: they shorten a period
+// without saying so, or must choose between keys.
+absl::StatusOr<backup::ArchiveSetting> NewArchiveSetting(
+    const ArchiveFlags& flags, const std::vector<backup::ArchiveSetting>& stored);
 // Stores the setting in all shards of the database, and returns those.
 absl::StatusOr<std::vector<GlobalOptions>> SetArchive(const GlobalOptions& options,
                                                       const backup::ArchiveSetting& setting,
@@ -47,6 +53,7 @@ struct StoppedArchive {
   uint64_t lsn = 0;
   bool is_complete = false;
   size_t shards = 1;
+  bool is_of_cluster = false;
 };
 // Archives the last commits, and removes the setting from all shards. `name`: of the archive, for a
 // warning. With `only_to`, an archive in another target goes on.
@@ -65,7 +72,7 @@ absl::StatusOr<std::vector<std::unique_ptr<backup::Archive>>> OpenArchives(
 // The same, by the volume of each database's shard 0. Without an archive of that, `first` is null.
 absl::StatusOr<std::map<VolumeId, backup::ArchivedShards>> OpenDatabaseArchives(
     const ArchiveFlags& flags);
-// The only database among them, or main in the archive of a cluster. Without any archive, `first`
+// The only database among them, or the only main. Without any archive, `first`
 // is null.
 absl::StatusOr<backup::ArchivedShards> OpenDatabaseArchive(const ArchiveFlags& flags);
 

@@ -2,20 +2,17 @@
 #include "cli/operations/backup/cluster_archive.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <iostream>
 #include <map>
-#include <nlohmann/json.hpp>
+#include <memory>
+#include <optional>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
-#include "agent/client/catalog_archive.h"
-#include "agent/client/shared_folder.h"
-#include "agent/core/archiving.h"
-#include "backup/store/s3_target.h"
-#include "cli/operations/cluster/remote.h"
-#include "cli/operations/regions/remote_regions.h"
+#include "cli/operations/backup/archive_record.h"
+#include "cli/operations/backup/covered_databases.h"
+#include "cli/operations/cluster/cluster.h"
+#include "cli/operations/databases/branches.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"
 #include "common/base/message_parts.h"
@@ -25,221 +22,163 @@
 namespace sextant::cli {
 namespace {
 
-constexpr absl::Duration kControllerTimeout = absl::Seconds(20);
-
-bool IsAboutCluster(const GlobalOptions& options) {
-  return options.remote != nullptr && options.database.empty();
+// These commands usually cover the cluster, and the variable is easily forgotten.
+void WarnOfDatabaseVariable() {
+  if (std::getenv("SEXTANT_DATABASE") == nullptr) return;
+  std::cerr << "warning: this concerns one database only. For the whole cluster, unset "
+               "SEXTANT_DATABASE\n";
 }
 
-std::vector<fleet::DatabaseRecord> DatabasesBesideMain(const fleet::Catalog& catalog) {
-  std::vector<fleet::DatabaseRecord> databases;
-  for (const fleet::DatabaseRecord& database : catalog.databases()) {
-    if (fleet::IsClientDatabase(database) && database.name() != kMainDatabase) {
-      databases.push_back(database);
-    }
-  }
-  return databases;
-}
-
-// Empty: they can.
-std::string WhyAgentsCannotArchive(fleet::RemoteCluster* cluster) {
-  // A report may be older than the writer, but one that withholds its status never tells.
-  const auto is_told = [cluster] {
-    const auto* const main = fleet::FindDatabase(cluster->catalog(), kMainDatabase);
-    return main != nullptr && fleet::ArchiveOf(*main, cluster->machines()) != nullptr
-               ? absl::OkStatus()
-               : absl::UnavailableError(
-                     "the agents cannot read the status of its writer; without TLS, they need an "
-                     "admin's login in logins/main");
-  };
-  const bool has_login = std::ranges::all_of(cluster->Members(), &fleet::MachineReport::has_login);
-  if (!cluster->known().tls_ca().empty() || has_login) return "";
-  return std::string(cluster->Await(absl::Now() + absl::Seconds(5), is_told).message());
-}
-
-// Any machine with compute nodes may come to write the archive. Another region does so only after
-// an operator has promoted it, so its faults are warnings.
-absl::Status CheckFolderOnMachines(fleet::RemoteCluster* cluster, const std::string& folder) {
-  const ReachedRegions regions = ReachAllRegions(cluster);
-  std::vector<fleet::MachineReport> machines;
-  size_t own = 0;
-  for (const fleet::RemoteCluster* region : regions.all) {
-    std::ranges::copy_if(region->Members(), std::back_inserter(machines),
-                         &fleet::MachineReport::takes_compute_nodes);
-    if (region == cluster) own = machines.size();
-  }
-  const std::vector<absl::Status> outcomes = fleet::CheckSharedFolder(machines, folder);
-  for (size_t i = 0; i < machines.size(); ++i) {
-    const absl::Status& outcome = outcomes[i];
-    if (outcome.ok()) continue;
-    if (i < own && (absl::IsNotFound(outcome) || absl::IsPermissionDenied(outcome))) {
-      return absl::FailedPreconditionError(
-          Text(machines[i].name(), " cannot archive to ", folder, ": ", outcome.message(),
-               ". Mount one shared folder on all machines, or use S3"));
-    }
-    std::cerr << "warning: check that " << machines[i].name() << " has " << folder << ": "
-              << outcome.message() << "\n";
-  }
-  return absl::OkStatus();
-}
-
-// As it is known now.
-absl::Status AwaitArchivedCatalog(fleet::RemoteCluster* cluster, absl::Duration timeout) {
-  const uint64_t version = cluster->catalog().stamp().version();
-  return cluster->Await(absl::Now() + timeout, [&] {
-    if (fleet::ArchivedVersion(cluster->machines()) >= version) return absl::OkStatus();
-    std::string why;
-    for (const fleet::MachineReport& machine : cluster->machines()) {
-      for (const std::string& trouble : machine.troubles()) {
-        why += Text("; ", machine.name(), ": ", trouble);
-      }
-    }
-    return absl::UnavailableError(Text("the catalog is not in the archive yet", why));
-  });
-}
-
-// One run of `backup start`. A database that fails does not keep the others from being archived.
-class ClusterArchiveStart {
+// One run of `backup start`. The first database is main, or the named one. Another one that fails
+// does not keep the rest from being archived.
+class ArchiveStart {
  public:
-  ClusterArchiveStart(const GlobalOptions& options, backup::ArchiveSetting setting, bool takes_over)
+  ArchiveStart(const GlobalOptions& options, const ArchiveFlags& flags)
       : options_(options),
-        cluster_(*options.remote),
-        setting_(std::move(setting)),
-        takes_over_(takes_over) {}
+        flags_(flags),
+        cluster_(ClusterOf(options)),
+        record_(cluster_->Archive()) {}
 
-  absl::Status Run() {
-    ASSIGN_OR_RETURN(shards_[kMainDatabase], SetArchive(options_, setting_, takes_over_));
-    for (const fleet::DatabaseRecord& database : DatabasesBesideMain(cluster_.catalog())) {
-      if (!fleet::IsTemporary(database)) Note(database.name(), Set(database));
-    }
-    RETURN_IF_ERROR(ErrorAbout("the databases are being archived, but not the catalog",
-                               cluster_.Update([this](auto* catalog) { return Record(catalog); })));
+  absl::StatusOr<StartedArchive> Run() {
+    ASSIGN_OR_RETURN(const backup::ArchiveSetting plain, NewArchiveSetting(flags_, {}));
+    RETURN_IF_ERROR(record_->CheckTarget(plain.to));
+    ASSIGN_OR_RETURN(const CoveredDatabases covered, FindCoveredDatabases(options_, *cluster_));
+    started_.has_catalog = covered.is_whole_cluster && record_->HasArchivingController();
+    RETURN_IF_ERROR(ChooseSetting(covered));
+    ASSIGN_OR_RETURN(const auto shards, SetArchive(options_, started_.setting, flags_.take_over));
+    started_.shards = shards.size();
+    if (covered.is_whole_cluster) RETURN_IF_ERROR(ExtendToCluster());
     // The others would fail for the same reason.
-    ASSIGN_OR_RETURN(bool is_restorable, AwaitRestorable(shards_[kMainDatabase], setting_));
-    std::vector<std::string> names;
-    for (const auto& [name, shards] : shards_) {
-      names.push_back(name);
-      if (name == kMainDatabase || !is_restorable || !failure_.ok()) continue;
-      const absl::StatusOr<bool> reached = AwaitRestorable(shards, setting_);
+    ASSIGN_OR_RETURN(started_.is_restorable, AwaitRestorable(shards, started_.setting));
+    for (const auto& [name, other] : others_) {
+      if (!started_.is_restorable || !failure_.ok()) break;
+      const absl::StatusOr<bool> reached = AwaitRestorable({other}, started_.setting);
       Note(name, reached.status());
-      is_restorable = reached.value_or(false);
+      started_.is_restorable = reached.value_or(false);
     }
     RETURN_IF_ERROR(failure_);
-    RETURN_IF_ERROR(AwaitArchivedCatalog(&cluster_, kControllerTimeout));
-    return PrintResult(
-        options_, {{"archive", setting_.to}, {"restorable", is_restorable}, {"databases", names}},
-        Text("the cluster is archived to ", setting_.to, ": its catalog, ",
-             absl::StrJoin(names, ", "), ", and later databases\n",
-             is_restorable ? "" : kSnapshotIsIncomplete));
+    if (started_.has_catalog) RETURN_IF_ERROR(record_->AwaitCatalog(kArchivedCatalogTimeout));
+    return started_;
   }
 
  private:
-  absl::Status Set(const fleet::DatabaseRecord& database) {
-    const v1::ArchiveReport* const before = fleet::ArchiveOf(database, cluster_.machines());
-    ASSIGN_OR_RETURN(const GlobalOptions options,
-                     OptionsOfRemoteDatabase(options_, database.name()));
-    ASSIGN_OR_RETURN(auto shards, SetArchive(options, setting_, takes_over_));
-    shards_[database.name()] = std::move(shards);
-    volumes_.emplace_back(database.volume());
-    if (before != nullptr && !before->to().empty() && before->to() != setting_.to) {
-      std::cerr << database.name() << " is no longer archived to " << before->to() << "\n";
+  // All databases get one setting, because a restore of the cluster takes one key. A database
+  // whose terms are unknown does not get it.
+  absl::Status ChooseSetting(const CoveredDatabases& covered) {
+    std::vector<backup::ArchiveSetting> stored;
+    const auto add = [&stored](const std::optional<backup::ArchiveSetting>& terms) {
+      if (terms.has_value()) stored.push_back(*terms);
+    };
+    ASSIGN_OR_RETURN(const auto first, StoredArchiveTerms(options_));
+    add(first);
+    if (covered.is_whole_cluster) add(record_->Read());
+    for (const std::string& name : covered.others) {
+      const auto read = [&] {
+        ASSIGN_OR_RETURN(GlobalOptions other, cluster_->OptionsOf(name));
+        ASSIGN_OR_RETURN(const auto terms, StoredArchiveTerms(other));
+        add(terms);
+        others_[name] = std::move(other);
+        return absl::OkStatus();
+      };
+      Note(name, read());
+    }
+    ASSIGN_OR_RETURN(started_.setting, NewArchiveSetting(flags_, stored));
+    return absl::OkStatus();
+  }
+
+  absl::Status ExtendToCluster() {
+    started_.databases = {kMainDatabase};
+    std::erase_if(others_, [this](const auto& other) {
+      const absl::Status set = SetOther(other.first, other.second);
+      Note(other.first, set);
+      if (set.ok()) started_.databases.push_back(other.first);
+      return !set.ok();
+    });
+    std::ranges::sort(started_.databases);
+    return ErrorAbout("the present databases are being archived, but not the cluster",
+                      record_->Write(started_.setting, started_.databases));
+  }
+
+  absl::Status SetOther(const std::string& name, const GlobalOptions& other) const {
+    ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(other));
+    RETURN_IF_ERROR(SetArchive(other, started_.setting, flags_.take_over).status());
+    const std::string& before = writer.status.archive().to();
+    if (!before.empty() && before != started_.setting.to) {
+      std::cerr << name << " is no longer archived to " << before << "\n";
     }
     return absl::OkStatus();
   }
 
   // The agents may have a login that this command lacks.
   void Note(const std::string& database, const absl::Status& outcome) {
-    if (outcome.ok()) return;
-    if (!admin::IsLoginRejected(outcome)) return failure_.Update(ErrorAbout(database, outcome));
+    if (!started_.has_catalog || !admin::IsLoginRejected(outcome)) {
+      return AddFailure(database, ExplainLoginOf(database, outcome), &failure_);
+    }
     std::cerr << "warning: " << database << " is left to the controller, so check `sextant cluster "
               << "status`: " << View(outcome.message()) << "\n";
   }
 
-  absl::Status Record(fleet::Catalog* catalog) const {
-    v1::ArchiveRecord& archive = *catalog->mutable_archive();
-    archive.set_to(setting_.to);
-    archive.set_keep_seconds(absl::ToInt64Seconds(setting_.keep));
-    archive.set_key_file(setting_.key_file);
-    archive.set_request(setting_.request);
-    for (const VolumeId volume : volumes_) {
-      fleet::DatabaseRecord* const database = fleet::FindVolume(catalog, volume);
-      if (database != nullptr) database->set_archive_request(setting_.request);
-    }
-    return absl::OkStatus();
-  }
-
   const GlobalOptions& options_;
-  fleet::RemoteCluster& cluster_;
-  const backup::ArchiveSetting setting_;
-  const bool takes_over_;
-  std::map<std::string, std::vector<GlobalOptions>> shards_;  // of those that have the setting
-  std::vector<VolumeId> volumes_;                             // likewise, without main
+  const ArchiveFlags& flags_;
+  const std::unique_ptr<Cluster> cluster_;
+  const std::unique_ptr<ArchiveRecord> record_;
+  std::map<std::string, GlobalOptions> others_;  // those that have not failed
+  StartedArchive started_;
   absl::Status failure_;
 };
 
 }  // namespace
 
-absl::Status StartClusterArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
-  ASSIGN_OR_RETURN(backup::ArchiveSetting setting, NewArchiveSetting(flags));
-  if (options.remote != nullptr && !backup::IsS3(setting.to)) {
-    RETURN_IF_ERROR(CheckFolderOnMachines(options.remote.get(), setting.to));
-  }
-  if (!IsAboutCluster(options)) return StartArchive(options, flags);
-  if (const std::string why = WhyAgentsCannotArchive(options.remote.get()); !why.empty()) {
-    RETURN_IF_ERROR(StartArchive(options, flags));
-    std::cerr << "warning: only main is archived, because " << why << "\n";
-    return absl::OkStatus();
-  }
-  return ClusterArchiveStart(options, std::move(setting), flags.take_over).Run();
+absl::StatusOr<StartedArchive> StartClusterArchive(const GlobalOptions& options,
+                                                   const ArchiveFlags& flags) {
+  WarnOfDatabaseVariable();
+  return ArchiveStart(options, flags).Run();
 }
 
-// The catalog comes last, so that a repeated command still knows which archives to stop.
-absl::Status StopClusterArchive(const GlobalOptions& options) {
-  if (!IsAboutCluster(options) || !options.remote->catalog().has_archive()) {
-    return StopArchive(options);
-  }
-  fleet::RemoteCluster& cluster = *options.remote;
-  const std::string to = cluster.catalog().archive().to();
-  if (const absl::Status stored = AwaitArchivedCatalog(&cluster, absl::Seconds(5)); !stored.ok()) {
+// The record goes last, so that a repeated command still knows which archives to stop.
+absl::StatusOr<StoppedArchive> StopClusterArchive(const GlobalOptions& options) {
+  WarnOfDatabaseVariable();
+  const std::unique_ptr<Cluster> cluster = ClusterOf(options);
+  ASSIGN_OR_RETURN(const CoveredDatabases covered,
+                   FindCoveredDatabases(options, *cluster, /*with_temporary=*/true));
+  const std::unique_ptr<ArchiveRecord> record = cluster->Archive();
+  const auto setting = covered.is_whole_cluster ? record->Read() : std::nullopt;
+  if (!setting.has_value()) return UnsetArchive(options, "the archive");
+  if (const absl::Status stored = record->AwaitCatalog(absl::Seconds(5)); !stored.ok()) {
     std::cerr << "warning: " << View(stored.message()) << "\n";
   }
   absl::Status failure;
-  bool is_complete = true;
-  for (const fleet::DatabaseRecord& database : DatabasesBesideMain(cluster.catalog())) {
-    const absl::StatusOr<GlobalOptions> named = OptionsOfRemoteDatabase(options, database.name());
+  bool are_complete = true;
+  for (const std::string& name : covered.others) {
+    const absl::StatusOr<GlobalOptions> other = cluster->OptionsOf(name);
     const absl::StatusOr<StoppedArchive> stopped =
-        named.ok() ? UnsetArchive(*named, "the archive of " + database.name(), to) : named.status();
-    const std::string lack =
-        admin::IsLoginRejected(stopped.status())
-            ? Text(" until ", options.dir, "/logins/", database.name(), " has an admin's login")
-            : "";
-    failure.Update(ErrorAbout(Text(database.name(), " stays archived", lack), stopped.status()));
-    if (stopped.ok() && !stopped->to.empty()) is_complete &= stopped->is_complete;
+        other.ok() ? UnsetArchive(*other, "the archive of " + name, setting->to) : other.status();
+    AddFailure(name + " stays archived", ExplainLoginOf(name, stopped.status()), &failure);
+    if (stopped.ok() && !stopped->to.empty()) are_complete &= stopped->is_complete;
   }
-  ASSIGN_OR_RETURN(const StoppedArchive main, UnsetArchive(options, "the archive of main"));
+  ASSIGN_OR_RETURN(StoppedArchive stopped, UnsetArchive(options, "the archive of main"));
   RETURN_IF_ERROR(failure);
-  RETURN_IF_ERROR(cluster.Update([](fleet::Catalog* catalog) {
-    catalog->clear_archive();
-    return absl::OkStatus();
-  }));
-  return PrintResult(
-      options, {{"stopped", to}, {"lsn", main.lsn}, {"complete", is_complete && main.is_complete}},
-      Text("the cluster is no longer archived; the data in ", to, " is kept\n"));
+  RETURN_IF_ERROR(record->Clear());
+  stopped.to = setting->to;
+  stopped.is_complete &= are_complete;
+  stopped.is_of_cluster = true;
+  return stopped;
 }
 
 void AwaitArchiveOfNew(const GlobalOptions& options, const std::string& database) {
-  if (options.remote == nullptr || !options.remote->catalog().has_archive()) return;
-  fleet::RemoteCluster& cluster = *options.remote;
-  const backup::ArchiveSetting setting = fleet::SettingOf(cluster.catalog().archive());
+  const std::unique_ptr<Cluster> cluster = ClusterOf(OfWholeCluster(options));
+  const std::unique_ptr<ArchiveRecord> record = cluster->Archive();
+  const std::optional<backup::ArchiveSetting> setting = record->Read();
+  if (!setting.has_value()) return;
   const auto await = [&]() -> absl::StatusOr<bool> {
-    ASSIGN_OR_RETURN(const GlobalOptions named, OptionsOfRemoteDatabase(options, database));
-    if (fleet::FindAdmitted(cluster.state()) == nullptr) return false;
-    RETURN_IF_ERROR(AwaitArchivedCatalog(&cluster, kControllerTimeout));
-    return AwaitRestorable({named}, setting);
+    ASSIGN_OR_RETURN(const GlobalOptions named, cluster->OptionsOf(database));
+    ASSIGN_OR_RETURN(const bool is_included, record->Include(named, *setting));
+    if (!is_included) return false;
+    return AwaitRestorable({named}, *setting);
   };
   const absl::StatusOr<bool> is_restorable = await();
   if (is_restorable.value_or(false)) return;
-  std::cerr << "warning: " << database << " cannot be restored from " << setting.to << " yet: "
+  std::cerr << "warning: " << database << " cannot be restored from " << setting->to << " yet: "
             << (is_restorable.ok() ? "`sextant cluster status` shows the state of the archive"
                                    : View(is_restorable.status().message()))
             << "\n";

@@ -9,6 +9,9 @@
 #include "agent/client/remote_cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/shell_word.h"
+#include "cli/operations/backup/archive_record.h"
+#include "cli/operations/cluster/cluster.h"
+#include "cli/operations/databases/branches.h"
 #include "client/record_logs.h"
 #include "client/session.h"
 #include "common/base/byte_size.h"
@@ -61,11 +64,10 @@ std::string RetentionCommand(const client::LogFacts& log) {
               limits.passes_cursors ? " --past-cursors" : "");
 }
 
-// Under agents, a new database joins the cluster's archive, and `cluster restore` tells of that
-// archive itself.
+// A new database joins the cluster's archive, and `cluster restore` tells of that archive itself.
 bool IsArchiveOfCluster(const GlobalOptions& copy) {
-  return copy.remote != nullptr &&
-         (copy.remote->catalog().has_archive() || copy.remote->catalog().has_restore());
+  const std::unique_ptr<ArchiveRecord> record = ClusterOf(OfWholeCluster(copy))->Archive();
+  return record->Read().has_value() || record->IsBeingRestored();
 }
 
 absl::Status TellDormantAt(const GlobalOptions& copy, const WriterAnswer& writer) {

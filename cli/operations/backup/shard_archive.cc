@@ -19,7 +19,7 @@ namespace {
 // Of shard 0, for the shard with that number. nullopt: it is not archived.
 absl::StatusOr<std::optional<backup::ArchiveSetting>> InheritedSetting(const GlobalOptions& first,
                                                                        uint32_t number) {
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(first));
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AwaitOpenWriter(first));
   const VolumeId volume(writer.status.volume());
   ASSIGN_OR_RETURN(std::optional<backup::ArchiveSetting> setting,
                    backup::ReadSetting(writer.address, volume, writer.status.page_bytes()));
@@ -31,7 +31,7 @@ absl::StatusOr<std::optional<backup::ArchiveSetting>> InheritedSetting(const Glo
 
 absl::Status WriteSettingAt(const GlobalOptions& shard, backup::ArchiveSetting setting,
                             bool takes_over = false) {
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(shard));
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AwaitOpenWriter(shard));
   if (takes_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
   return backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
                               writer.status.page_bytes(), setting);

@@ -8,13 +8,10 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "agent/client/remote_cluster.h"
-#include "agent/core/records.h"
 #include "backup/archive/setting.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/sparse_file.h"
 #include "backup/files/volume_export.h"
-#include "cli/command/compute_nodes.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -146,31 +143,13 @@ absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, bool is_branch,
 
 }  // namespace
 
-absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options) {
-  RETURN_IF_ERROR(CheckMode(options, "log"));
-  if (options.remote != nullptr) {
-    const fleet::Catalog& catalog = options.remote->catalog();
-    const fleet::DatabaseRecord* const database =
-        fleet::FindDatabase(catalog, options.database_or_main());
-    if (database == nullptr) return fleet::NoSuchDatabase(options.database_or_main());
-    return StoredVolume{
-        fleet::AddressesOf(fleet::StorageNodesOf(catalog, options.remote->machines())),
-        VolumeId(database->volume()), database->has_branch()};
+absl::StatusOr<VolumeId> IdOfStored(const StoredVolume& stored) {
+  GrpcStorageReader storage(stored);
+  for (const auto& [node, status] : storage.GetStatuses()) {
+    if (!status.segments.empty()) return status.segments.front().segment.volume;
   }
-  if (options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
-    return StoredVolume{state.StorageAddresses(), state.volume(),
-                        state.database.has_value() && state.database->branch.has_value()};
-  }
-  ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options));
-  std::vector<std::string> addresses;
-  for (const v1::StorageEndpoint& storage : node.status.storage_endpoints()) {
-    addresses.push_back(storage.address());
-  }
-  const VolumeId volume(node.status.volume());
-  if (!addresses.empty())
-    return StoredVolume{std::move(addresses), volume, node.status.has_branch()};
-  return absl::UnavailableError("the compute node does not name its storage nodes");
+  RETURN_IF_ERROR(storage.CheckReached());
+  return absl::UnavailableError("no storage node that answers has the volume");
 }
 
 absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& stored) {
@@ -184,22 +163,24 @@ absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& sto
   return LastResort{volume->vdl(), *loss};
 }
 
+backup::PageSource PagesOfStorage(const StoredVolume& stored, std::optional<Lsn> accepted,
+                                  const std::function<void()>& progressed) {
+  return [stored, accepted, progressed](const backup::TakePage& take) {
+    GrpcStorageReader storage(stored);
+    return ScanStorage(&storage, stored.is_branch, accepted,
+                       [&](uint64_t number, std::string_view page) {
+                         progressed();
+                         return take(number, page);
+                       });
+  };
+}
+
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
-                                                         file::Existing existing,
-                                                         std::optional<Lsn> accepted,
-                                                         const std::function<void()>& progressed) {
-  GrpcStorageReader storage(stored);
+                                                         file::Existing existing) {
   ProgressMeter meter(0);
-  return backup::ExportPages(
-      [&](const backup::TakePage& take) {
-        return ScanStorage(&storage, stored.is_branch, accepted,
-                           [&](uint64_t number, std::string_view page) {
-                             progressed();
-                             return take(number, page);
-                           });
-      },
-      path, existing, meter.ForBytes());
+  return backup::ExportPages(PagesOfStorage(stored, std::nullopt, [] {}), path, existing,
+                             meter.ForBytes());
 }
 
 }  // namespace sextant::cli

@@ -7,11 +7,13 @@
 #include <set>
 
 #include "absl/strings/str_join.h"
+#include "cli/operations/backup/archive_record.h"
 #include "cli/operations/cluster/cluster_start.h"
 #include "cli/operations/cluster/remote.h"
 #include "cli/operations/cluster/rolling_restart.h"
 #include "cli/operations/cluster/upgrade.h"
 #include "cli/operations/regions/region_rejoin.h"
+#include "client/database_login.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/rpc/status_wire.h"
@@ -250,6 +252,40 @@ class ClusterInFolder final : public Cluster {
     return ErrorAbout(Text("the upgrade stopped at ", server.report.name(),
                            ", the nodes after it run the old programs"),
                       status);
+  }
+
+  absl::StatusOr<std::vector<ComputeNodeAnswer>> AskComputeNodes() const override {
+    return AskAllComputeNodes(options_, rpc::IsOpen);
+  }
+
+  absl::StatusOr<StoredVolume> Storage() const override {
+    RETURN_IF_ERROR(CheckMode(options_, "log"));
+    if (options_.endpoints.empty()) {
+      ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options_));
+      return StoredVolume{state.StorageAddresses(), state.volume(),
+                          state.database.has_value() && state.database->branch.has_value()};
+    }
+    ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options_));
+    StoredVolume stored{{}, VolumeId(node.status.volume()), node.status.has_branch()};
+    for (const v1::StorageEndpoint& storage : node.status.storage_endpoints()) {
+      stored.addresses.push_back(storage.address());
+    }
+    if (!stored.addresses.empty()) return stored;
+    return absl::UnavailableError("the compute node does not name its storage nodes");
+  }
+
+  absl::StatusOr<GlobalOptions> OptionsOf(const std::string& database) const override {
+    GlobalOptions options = options_;
+    options.database = database;
+    RETURN_IF_ERROR(SelectDatabase(&options));
+    if (database == options_.database_or_main()) return options;
+    ASSIGN_OR_RETURN(std::vector<std::string> nodes, ComputeEndpoints(options));
+    client::UseLoginOf({.nodes = std::move(nodes), .login_file = LoginPath(options.dir)});
+    return options;
+  }
+
+  std::unique_ptr<ArchiveRecord> Archive() const override {
+    return ArchiveRecordInFolder(options_.dir);
   }
 
  private:

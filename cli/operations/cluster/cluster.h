@@ -30,6 +30,14 @@ struct ClusterServer {
   fleet::ServerReport report;
 };
 
+struct StoredVolume {
+  std::vector<std::string> addresses;
+  VolumeId volume;  // as the storage nodes are asked for it
+  bool is_branch = false;
+};
+
+class ArchiveRecord;
+
 struct RestartOptions {
   absl::Duration timeout;                    // for each node to catch up
   absl::Duration grace = absl::Seconds(10);  // for a process to end before it is killed
@@ -58,7 +66,6 @@ class Cluster {
   // A controller places segments, drops expired branches and releases their holds. Without one, the
   // commands do that.
   virtual bool HasController() const { return false; }
-  virtual bool ArchivesNewDatabases() const { return false; }
   // Warns of volumes on the storage nodes that belong to no database.
   virtual void WarnOfUnlistedVolumes() const {}
 
@@ -113,6 +120,14 @@ class Cluster {
                                      const absl::Status& status) const {
     return status;
   }
+
+  // For backups. The first two concern the database that the command is about.
+  virtual absl::StatusOr<std::vector<ComputeNodeAnswer>> AskComputeNodes() const = 0;
+  // The members and spares, or those that the compute nodes at --endpoints name.
+  virtual absl::StatusOr<StoredVolume> Storage() const = 0;
+  // Another database has its own users, so it gets the login that the cluster's folder has for it.
+  virtual absl::StatusOr<GlobalOptions> OptionsOf(const std::string& database) const = 0;
+  virtual std::unique_ptr<ArchiveRecord> Archive() const = 0;
 };
 
 std::unique_ptr<Cluster> ClusterOf(const GlobalOptions& options);

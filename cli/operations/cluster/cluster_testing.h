@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/operations/backup/archive_record.h"
 #include "cli/operations/cluster/cluster.h"
 #include "cli/operations/cluster/upgrade.h"
 #include "cli/operations/regions/region_rejoin.h"
@@ -122,7 +123,17 @@ class FakeCluster : public Cluster {
     return list;
   }
 
+  absl::StatusOr<std::vector<ComputeNodeAnswer>> AskComputeNodes() const override {
+    return answers;
+  }
+  absl::StatusOr<StoredVolume> Storage() const override { return StoredVolume(); }
+  absl::StatusOr<GlobalOptions> OptionsOf(const std::string& database) const override {
+    return GlobalOptions{.database = database};
+  }
+  std::unique_ptr<ArchiveRecord> Archive() const override { return nullptr; }
+
   FakeSteps steps;
+  std::vector<ComputeNodeAnswer> answers;
   absl::StatusOr<admin::ClusterStatus> status = admin::ClusterStatus();
   std::vector<ListedDatabase> databases;
   std::vector<client::DatabaseEntry> volumes_of_main;

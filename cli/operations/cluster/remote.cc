@@ -24,6 +24,7 @@
 #include "agent/server/ports.h"
 #include "agent/status/machines.h"
 #include "agent/status/placement.h"
+#include "cli/operations/backup/archive_record.h"
 #include "cli/operations/cluster/rolling_restart.h"
 #include "cli/operations/cluster/upgrade.h"
 #include "cli/operations/regions/region_rejoin.h"
@@ -36,6 +37,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/database_address.h"
+#include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "sql/shard/shard_name.h"
 
@@ -218,7 +220,6 @@ class ClusterWithAgents final : public Cluster {
 
   absl::Status Refresh() override { return cluster_.Refresh(); }
   bool HasController() const override { return true; }
-  bool ArchivesNewDatabases() const override { return cluster_.catalog().has_archive(); }
   void WarnOfUnlistedVolumes() const override { WarnOfUnknownVolumes(cluster_); }
 
   absl::StatusOr<GlobalOptions> OptionsOfSelected() const override {
@@ -342,6 +343,27 @@ class ClusterWithAgents final : public Cluster {
       leaders.push_back(std::move(leader->status));
     }
     return leaders;
+  }
+
+  absl::StatusOr<std::vector<ComputeNodeAnswer>> AskComputeNodes() const override {
+    return AskAllComputeNodes(options_, rpc::IsOpen);
+  }
+
+  absl::StatusOr<StoredVolume> Storage() const override {
+    const fleet::DatabaseRecord* const database =
+        fleet::FindDatabase(cluster_.catalog(), options_.database_or_main());
+    if (database == nullptr) return fleet::NoSuchDatabase(options_.database_or_main());
+    return StoredVolume{
+        fleet::AddressesOf(fleet::StorageNodesOf(cluster_.catalog(), cluster_.machines())),
+        VolumeId(database->volume()), database->has_branch()};
+  }
+
+  absl::StatusOr<GlobalOptions> OptionsOf(const std::string& database) const override {
+    return OptionsOfRemoteDatabase(options_, database);
+  }
+
+  std::unique_ptr<ArchiveRecord> Archive() const override {
+    return ArchiveRecordInCatalog(&cluster_);
   }
 
  private:

@@ -1,5 +1,6 @@
 // See branch_creation.h.
 #include "cli/operations/databases/branch_creation.h"
+#include "cli/operations/backup/archive_record.h"
 
 #include <algorithm>
 #include <iostream>
@@ -184,7 +185,7 @@ absl::Status CreateBranch(const GlobalOptions& options, const WantedBranch& want
   };
   status = create();
   if (!status.ok()) return UndoBranch(parent, cluster.get(), wanted.name, branch.origin, status);
-  if (wanted.life.has_value() && ClusterOf(parent)->ArchivesNewDatabases()) {
+  if (wanted.life.has_value() && ClusterOf(OfWholeCluster(parent))->Archive()->Read().has_value()) {
     std::cerr << wanted.name << " expires, so the cluster's archive leaves it out\n";
   }
   point = nullptr;
