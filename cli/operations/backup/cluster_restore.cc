@@ -12,7 +12,6 @@
 #include "agent/core/records.h"
 #include "backup/files/page_loader.h"
 #include "cli/command/compute_nodes.h"
-#include "cli/command/time_options.h"
 #include "cli/operations/backup/archive_setting.h"
 #include "cli/operations/backup/copy_steps.h"
 #include "cli/operations/backup/restore.h"
@@ -267,23 +266,6 @@ absl::Status ClusterRestore::Run(const GlobalOptions& options, absl::Duration ti
                "command was: "
             << StartCommandOf(archived_.archive()) << "\n";
   return absl::OkStatus();
-}
-
-void AddClusterRestoreOptions(args::Command* verb, ClusterRestoreFlags* flags) {
-  verb->add_option("--from", flags->from, "The archive: a folder, or s3://BUCKET/PREFIX.")
-      ->required()
-      ->type_name("TARGET");
-  AddAsOf(
-      verb, "Restores the cluster as of a point in time.",
-      [flags](const backup::RestorePoint& moment) { flags->as_of = moment; },
-      /*takes_lsn=*/false);
-  verb->add_option("--key-file", flags->key_file, "Key of an encrypted archive.")
-      ->type_name("FILE");
-  verb->add_option("--cluster", flags->cluster, "Cluster to restore [the only one in the target].")
-      ->type_name("ID");
-  verb->add_option("--skip", flags->skip, "Databases to leave out. A skipped main stays empty.")
-      ->type_name("NAME[,...]")
-      ->delimiter(',');
 }
 
 }  // namespace sextant::cli

@@ -26,8 +26,6 @@ struct ClusterRestoreFlags {
   std::vector<std::string> skip;  // databases
 };
 
-void AddClusterRestoreOptions(args::Command* verb, ClusterRestoreFlags* flags);
-
 class ClusterRestore {
  public:
   // Checks that the archive covers the time for every database. It needs no cluster.
