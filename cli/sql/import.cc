@@ -52,10 +52,12 @@ std::vector<std::optional<std::string>> NullTexts(const std::string& definition,
 
 class Import {
  public:
-  Import(Shell* shell, ImportSource source, int fd)
+  // `command` writes to `fd`, or is null.
+  Import(Shell* shell, ImportSource source, int fd, SystemCommand* command)
       : shell_(*shell),
         source_(std::move(source)),
         fd_(fd),
+        command_(command),
         records_(source_, fd),
         owns_transaction_(!shell->runner().in_transaction()) {}
 
@@ -90,7 +92,10 @@ class Import {
     Fields fields;
     for (int64_t rows = 1; !shell_.runner().is_stopped(); ++rows) {
       ASSIGN_OR_RETURN(const bool has_row, records_.Next(&fields));
-      if (!has_row) break;
+      if (!has_row) {
+        RETURN_IF_ERROR(CheckCommand());
+        break;
+      }
       AddRow(fields);
       if (owns_transaction_ && rows % kRowsPerTransaction == 0) {
         rows_->Flush();
@@ -101,6 +106,13 @@ class Import {
     rows_->Flush();
     if (owns_transaction_) Commit();
     return absl::OkStatus();
+  }
+
+  // The output of a command that has failed may end anywhere.
+  absl::Status CheckCommand() const {
+    const int code = command_ != nullptr ? command_->Wait() : 0;
+    if (code == 0) return absl::OkStatus();
+    return absl::UnknownError(Text(source_.file, ": the command exited with ", code));
   }
 
   // A fault near the end of a file must not leave its first rows loaded. A pipe can be read only
@@ -211,6 +223,7 @@ class Import {
   Shell& shell_;
   const ImportSource source_;
   const int fd_;
+  SystemCommand* const command_;
   CsvRecords records_;
   const bool owns_transaction_;
   std::vector<std::optional<std::string>> null_texts_;  // by column; nullopt: no field is NULL
@@ -234,7 +247,7 @@ absl::Status ImportCsv(Shell* shell, const std::vector<std::string>& arguments) 
   if (fd < 0) {
     return absl::NotFoundError(Text("cannot open ", source.file, ": ", std::strerror(errno)));
   }
-  const absl::Status status = Import(shell, source, fd).Run();
+  const absl::Status status = Import(shell, source, fd, command.get()).Run();
   close(fd);
   return status;
 }

@@ -155,6 +155,12 @@ TEST_F(ShellTest, ABrokenImportSaysWhereToGoOn) {
       "12001|12001|12001\n");
 }
 
+TEST_F(ShellTest, AnImportFailsWithItsCommand) {
+  const std::string path = Write("rows.csv", "id\n1\n2\n");
+  EXPECT_EQ(Run(Text(".import '|cat ", path, "; exit 3' t\n.tables\n"), NoBail()), "");
+  EXPECT_THAT(err_.str(), HasSubstr("the command exited with 3. Nothing was loaded"));
+}
+
 // Many rows travel in one INSERT. The table, and what is refused, are as if each had its own.
 TEST_F(ShellTest, ImportsAsSqliteDoesWhereRowsAreRefused) {
   if (!HasSqliteShell()) GTEST_SKIP() << "the sqlite3 shell is not installed";
