@@ -49,24 +49,6 @@ std::string_view ReplacedNameIn(const sql::Token& token) {
   return NamesUnicodeCollation(name) ? name.text : std::string_view();
 }
 
-std::string WithOriginalCollations(std::string_view definition) {
-  std::string text;
-  sql::Lexer lexer(definition);
-  bool is_collation = false;
-  for (sql::Token token = lexer.NextRaw(); token.kind != sql::Token::kEnd;
-       token = lexer.NextRaw()) {
-    const std::string_view name = is_collation ? ReplacedNameIn(token) : std::string_view();
-    if (!name.empty() && lexer.Peek().IsAnyOf({"NOCASE", "BINARY"})) {
-      lexer.Next();
-      lexer = sql::Lexer(lexer.rest().substr(lexer.rest().starts_with(' ') ? 1 : 0));
-      token = {.kind = sql::Token::kWord, .text = name};
-    }
-    text += token.text;
-    if (!token.IsBlank()) is_collation = token.Is("COLLATE");
-  }
-  return text;
-}
-
 // The rowid, table and text of each object that may name a Unicode collation.
 std::vector<sql::Row> ObjectsWithCollations(sqlite3* db) {
   std::vector<sql::Row> objects;
@@ -114,6 +96,24 @@ int ReplaceCollations(sqlite3* db, const std::vector<sql::Row>& objects,
 }
 
 }  // namespace
+
+std::string WithOriginalCollations(std::string_view definition) {
+  std::string text;
+  sql::Lexer lexer(definition);
+  bool is_collation = false;
+  for (sql::Token token = lexer.NextRaw(); token.kind != sql::Token::kEnd;
+       token = lexer.NextRaw()) {
+    const std::string_view name = is_collation ? ReplacedNameIn(token) : std::string_view();
+    if (!name.empty() && lexer.Peek().IsAnyOf({"NOCASE", "BINARY"})) {
+      lexer.Next();
+      lexer = sql::Lexer(lexer.rest().substr(lexer.rest().starts_with(' ') ? 1 : 0));
+      token = {.kind = sql::Token::kWord, .text = name};
+    }
+    text += token.text;
+    if (!token.IsBlank()) is_collation = token.Is("COLLATE");
+  }
+  return text;
+}
 
 absl::StatusOr<PlainCollations> UsePlainCollations(const std::string& path) {
   ASSIGN_OR_RETURN(const sql::SqliteDatabase db, OpenForCollations(path, SQLITE_OPEN_READWRITE));

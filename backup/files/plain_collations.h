@@ -4,6 +4,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 
@@ -19,6 +20,8 @@ struct PlainCollations {
 // stays as it is, and so does one whose schema cannot be read.
 absl::StatusOr<PlainCollations> UsePlainCollations(const std::string& path);
 
+// A definition from such a file, as it was before.
+std::string WithOriginalCollations(std::string_view definition);
 // Whether UsePlainCollations has replaced any. It writes nothing, also not beside the file.
 absl::StatusOr<bool> HasReplacedCollations(const std::string& path);
 // The inverse of UsePlainCollations. FAILED_PRECONDITION: keys that were added since are equal now.

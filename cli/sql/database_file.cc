@@ -1,4 +1,5 @@
 // .backup and .restore: the whole database to an SQLite file, and such a file into the database.
+#include "backup/files/plain_collations.h"
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/dump_writer.h"
 #include "cli/sql/local_database.h"
@@ -33,7 +34,9 @@ absl::Status LoadFile(Shell* shell, const std::string& file) {
   const uint64_t errors = runner.counters().errors;
   const auto is_well = [&] { return runner.counters().errors == errors && !runner.is_stopped(); };
   const auto write = [&](const std::string& sql) {
-    if (is_well()) shell->QueueStatement(sql, file);
+    if (!is_well()) return;
+    shell->QueueStatement(sql.starts_with("CREATE") ? backup::WithOriginalCollations(sql) : sql,
+                          file);
   };
   write("BEGIN EXCLUSIVE");
   const absl::Status status = Copy(shell, std::bind_front(&LocalDatabase::Query, &database), write);

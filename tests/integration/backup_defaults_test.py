@@ -104,13 +104,16 @@ class Defaults(harness.ClusterTest):
         self.sextant("volume", "export", str(file))
         self.assertEqual(self.rows_of(file), ["_", "Zoe", "Émile"])
         exported = file.read_bytes()
-        for name in "copy", "refused":
+        for name in "copy", "loaded", "refused":
             self.sextant("database", "create", name)
         self.sextant("volume", "import", str(file), "--database", "copy")
         self.assertEqual(file.read_bytes(), exported)
         state = ("SELECT sql FROM sqlite_schema; SELECT v FROM t ORDER BY v; SELECT v FROM w;"
                  "SELECT v FROM w WHERE v = 'emile'; PRAGMA integrity_check")
         self.assertEqual(self.sql(state, "copy"), self.sql(state))
+        self.sql(f".restore '{file}'", "loaded")
+        texts = "SELECT v FROM t ORDER BY v; SELECT v FROM w WHERE v = 'emile'; SELECT v FROM u"
+        self.assertEqual(self.sql(texts, "loaded"), self.sql(texts))
 
         with contextlib.closing(sqlite3.connect(file)) as plain:
             plain.executescript("INSERT INTO t VALUES ('émile'); VACUUM")
