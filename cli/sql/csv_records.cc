@@ -64,6 +64,11 @@ absl::Status CsvRecords::Begin(Fields columns) {
 // A spreadsheet pads its title with empty fields, to the width of the table below.
 absl::Status CsvRecords::CheckHeader() const {
   if (OtherSeparator(columns_) != 0) return WrongSeparator(columns_);
+  // Commas in the names and in the numbers can give such a file an even width.
+  for (const std::string& name : columns_) {
+    const char other = OtherSeparator({name});
+    if (other == ';' || other == '\t') return WrongSeparator({name});
+  }
   const bool is_comment = columns_[0].starts_with("# ");
   if (!is_comment && std::ranges::none_of(columns_, IsBlankField)) return absl::OkStatus();
   return Error(Text("this line should name the columns, but ",

@@ -155,6 +155,12 @@ TEST_F(ShellTest, ABrokenImportSaysWhereToGoOn) {
       "12001|12001|12001\n");
 }
 
+TEST_F(ShellTest, DecimalCommasDoNotHideAnotherSeparator) {
+  const std::string path = Write("prices.csv", "name, first;price\nann;3,5\nbob;4,2\n");
+  EXPECT_EQ(Run(Text(".import ", path, " t\n.tables\n"), NoBail()), "");
+  EXPECT_THAT(err_.str(), HasSubstr("If ';' separates the fields"));
+}
+
 TEST_F(ShellTest, AnImportFailsWithItsCommand) {
   const std::string path = Write("rows.csv", "id\n1\n2\n");
   EXPECT_EQ(Run(Text(".import '|cat ", path, "; exit 3' t\n.tables\n"), NoBail()), "");
