@@ -303,6 +303,7 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
   args::Option* into = restore->add_option(
       "--into", flags->into, "Database of the running cluster, which is new or empty.");
   into->type_name("DATABASE")->excludes(file);
+  AddLoginOption(restore, &cli->options);
   restore->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   restore
       ->add_flag_function(

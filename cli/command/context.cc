@@ -136,11 +136,15 @@ void AddOutputOption(args::Command* verb, GlobalOptions* options) {
       ->capture_default_str();
 }
 
-void AddAccessOptions(args::Command* verb, GlobalOptions* options) {
+void AddLoginOption(args::Command* verb, GlobalOptions* options) {
   verb->add_option("--login-file", options->login_file,
                    "File whose first line is USER:PASSWORD; SEXTANT_LOGIN holds it directly.")
       ->envname("SEXTANT_LOGIN_FILE")
       ->type_name("FILE");
+}
+
+void AddAccessOptions(args::Command* verb, GlobalOptions* options) {
+  AddLoginOption(verb, options);
   verb->add_option("--tls-ca", options->tls_ca,
                    "PEM file of the cluster's certificate authority; enables TLS to --endpoints.")
       ->envname("SEXTANT_TLS_CA")

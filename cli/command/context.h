@@ -98,6 +98,7 @@ void AddMiscCommands(args::Command* app, Cli* cli);  // version, completion
 enum class Target { kNone, kClusterInDir, kDatabaseInDir, kCluster, kDatabase };
 void AddGlobalOptions(args::Command* verb, GlobalOptions* options, Target target);
 void AddOutputOption(args::Command* verb, GlobalOptions* options);
+void AddLoginOption(args::Command* verb, GlobalOptions* options);
 // How to come in there: --login-file, --tls-ca, --tls-cert; --endpoints brings them along.
 void AddAccessOptions(args::Command* verb, GlobalOptions* options);
 

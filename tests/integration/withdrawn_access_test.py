@@ -29,7 +29,9 @@ class WithdrawnAccess(ClusterTest):
         eve = self.add("eve", "reader", ann)
         restore = ("backup", "restore", "--from", self.backups, "--into")
         self.assertIn("SEXTANT_LOGIN", self.attempt(*restore, "copy").stderr)
-        self.sextant(*restore, "copy", SEXTANT_LOGIN=ann)
+        (self.root / "login").write_text(ann)
+        self.sextant(*restore, "copy", SEXTANT_LOGIN_FILE=str(self.root / "login"))
+        self.assertIn("copy/", self.sextant("backup", "run", "--to", self.backups + "-later", SEXTANT_LOGIN=ann))
         self.assertEqual(self.admitted("copy", ann, bob, eve, ""), ["ann", "eve"])
         return restore, ann, bob, eve
 

@@ -20,6 +20,7 @@
 #include "cli/operations/databases/branches.h"
 #include "cli/operations/databases/shard_access.h"
 #include "cli/operations/users/user_table.h"
+#include "client/access.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/base/printable.h"
@@ -66,8 +67,9 @@ void ListKeptUsers(const std::string& path) {
 }
 
 // It changes the file, so that the copy never serves with other users.
-absl::Status SettleUsers(const GlobalOptions& options, const std::string& name,
-                         const WrittenDatabase& written, const std::string& path) {
+absl::Status SettleUsers(const GlobalOptions& options, LockedCluster* cluster,
+                         const std::string& name, const WrittenDatabase& written,
+                         const std::string& path) {
   ASSIGN_OR_RETURN(
       const std::optional<OriginalUsers> original,
       FindOriginalUsers(*ClusterOf(OfWholeCluster(options)), written.original, name, PresentUsers));
@@ -78,7 +80,10 @@ absl::Status SettleUsers(const GlobalOptions& options, const std::string& name,
   RETURN_IF_ERROR(AssignUsersOfFile(path, written.first.page_bytes, original->users));
   if (original->users.empty()) return absl::OkStatus();
   std::cerr << "the copy has the present users of " << original->database << "\n";
-  return absl::OkStatus();
+  if (name == kMainDatabase) return absl::OkStatus();
+  // Edges and backups then come in with the original's login, as they do at a branch.
+  ASSIGN_OR_RETURN(const client::Access access, client::ReadLogin(options.login_file));
+  return cluster->PrepareForBranch(name, original->database, access.login);
 }
 
 bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
@@ -263,7 +268,7 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   ASSIGN_OR_RETURN(WrittenDatabase written, write(&scratch));
   const backup::CopiedDatabase& database = written.first;
   if (name != kMainDatabase) RETURN_IF_ERROR(MergeWrittenShards(scratch, &written));
-  RETURN_IF_ERROR(SettleUsers(options, name, written, scratch.partial().path()));
+  RETURN_IF_ERROR(SettleUsers(options, cluster.get(), name, written, scratch.partial().path()));
   if (is_new) {
     RETURN_IF_ERROR(cluster->Create(
         {.name = name, .readers = readers, .page_bytes = database.page_bytes, .is_hidden = true},
