@@ -156,6 +156,8 @@ shard::Reply ClusterShards::EndWatch(ShardLink& link, shard::Reply reply) {
 
 shard::Reply ClusterShards::Complete(ShardLink& link, const Exchange& exchange) {
   shard::Reply reply = EndWatch(link, link.Receive());
+  // VACUUM leaves state too. Whoever got this link next would be told of its loss in a failover.
+  if (reply.has_state) sessions_[exchange.shard].has_settings = true;
   if (reply.has_more) *exchange.more = std::make_unique<Rows>(this, &link);
   if (activity_ != nullptr && link.in_transaction())
     link.KeepAlive(activity_, directory_.keepers());

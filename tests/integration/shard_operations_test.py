@@ -227,6 +227,13 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual(mariadb(writer, "ALTER TABLE t MODIFY k BIGINT NOT NULL").stderr, "")
         self.assertEqual(self.sql("SELECT count(*) FROM t WHERE id = k; PRAGMA shard_check"), "8\nok\n")
 
+    def test_a_failover_after_a_vacuum_fails_no_later_client(self) -> None:
+        self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
+        self.sql("CREATE TABLE t(v); VACUUM")
+        for verb in ("kill", "start"):
+            self.sextant("cluster", verb, "writer", "--database", "shard-1")
+        self.sextant("user", "add", "ann", "--role", "admin")
+
     def test_a_statement_may_follow_a_change_of_the_schema_at_once(self) -> None:
         edge = self.json("cluster", "up", "--shards", "2", "--readers", "0", "--preset", "mysql", "--edge",
                          *SMALL)["edge"]["mysql"]
