@@ -58,6 +58,7 @@ class Local(ClusterTest):
         self.sql("UPDATE t SET v = zeroblob(9000) WHERE k <= 10; DELETE FROM t WHERE k > 290", "trial")
         self.assertIn(f"of shop at LSN {lsn}  copying", self.sextant("cluster", "status", "--database", "trial"))
         self.assertIn(f"log kept for branch/trial/{lsn}", self.sextant("cluster", "status", "--database", "shop"))
+        self.assertIsNone(self.json("branch", "list")["branches"][0]["max_held_bytes"], "only the disks limit it")
         self.assertIn("may still need shop", self.refusal("database", "drop", "shop", "--yes"))
 
         self.sextant("cluster", "down")
