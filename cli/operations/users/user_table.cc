@@ -98,7 +98,8 @@ absl::StatusOr<std::vector<auth::User>> PresentUsers(const std::vector<std::stri
   if (first.ok() && backup::IsCopiedSparsely(first->bytes) && !raw::IsRawHeader(first->bytes)) {
     return std::vector<auth::User>();
   }
-  RETURN_IF_ERROR(first.status());
+  // A shard refuses to show its pages, and answers SQL.
+  if (absl::IsUnavailable(first.status())) return first.status();
   return UserTable(client::Client(nodes).NewSession().get()).List();
 }
 
